@@ -1,6 +1,4 @@
-/**
- * An application with all its connections from one host. Properties that the client does not send are empty strings.
- */
+/** An application with its connections from one host. Properties that it does not send are empty strings. */
 export interface ClientApplication {
   /** The client-provided connection name. */
   name: string

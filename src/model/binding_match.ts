@@ -5,10 +5,7 @@ import type {Binding} from './topology.js'
 /** Whether an outcome, such as matching a binding, holds for all of a set of messages, possibly for some, or for none. */
 export type Certainty = 'certainly' | 'possibly' | 'never'
 
-/**
- * A set of messages to route, described by what is known of their routing key and headers. `{}` stands for any message.
- * `CC` and `BCC` headers are not considered.
- */
+/** What is known of a set of messages; `{}` stands for any. `CC` and `BCC` headers are not considered. */
 export interface Messages {
   routingKey?: string | undefined
   /** A topic pattern that the routing keys of the messages match, if there is no single `routingKey`. */
@@ -37,18 +34,12 @@ export function toBoundMessages(type: string | undefined, key: string): Messages
   return hasWildcard ? {keyPattern: key} : {routingKey: key}
 }
 
-/**
- * Creates a counter of how many more pairs of words `matchBinding` may compare in unusually long topic keys. It keeps such
- * keys from making the analysis of a virtual host slow.
- */
+/** Creates a limit on the word pairs to compare in long topic keys, so that they cannot make an analysis slow. */
 export const createTopicBudget = () => ({pairs: 2_000_000})
 
 type TopicBudget = ReturnType<typeof createTopicBudget>
 
-/**
- * Deducts the cost of matching two topic keys from `budget`, and returns whether the budget covered it. The cost is the
- * number of word pairs to compare. Short keys, with at most 200 pairs, are free.
- */
+/** Returns whether the budget covers the comparison. Short keys are free. */
 function tryCharge(budget: TopicBudget, left: Words, right: Words): boolean {
   const pairs = (left.length + 1) * (right.length + 1)
   if (pairs <= 200) return true
@@ -57,9 +48,8 @@ function tryCharge(budget: TopicBudget, left: Words, right: Words): boolean {
 }
 
 /**
- * Returns whether a binding of an exchange of `type` matches all of `messages`, possibly some, or none. The result is
- * also `possibly` if rmqctl does not know the rules of that type, or if `budget`, the limit on the work of comparing
- * long topic keys, is used up.
+ * Returns whether a binding matches all of `messages`, possibly some, or none. The result is also `possibly` if rmqctl
+ * does not know the rules of the exchange type, or if `budget` is used up.
  *
  * @see https://www.rabbitmq.com/docs/exchanges
  */

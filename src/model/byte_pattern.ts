@@ -25,8 +25,8 @@ export function compileBytePattern(pattern: string, budget = new MatchBudget()):
 }
 
 /**
- * Compiles a PCRE pattern that only rmqctl evaluates, such as that of --match. The syntax is that of `compileBytePattern`,
- * but `\w`, `\b` and classes such as `[:alpha:]` always refer to ASCII letters.
+ * Like `compileBytePattern`, for a pattern that only rmqctl evaluates, such as that of --match. `\w`, `\b` and classes
+ * such as `[:alpha:]` always refer to ASCII letters.
  *
  * @throws ToolError (65) if the pattern is invalid or unsupported. The predicate throws it if matching takes too long.
  */
@@ -44,11 +44,9 @@ function createByteMatcher(pattern: string, letters: Letters, budget?: MatchBudg
 }
 
 /**
- * Compiles PCRE patterns to match the UTF-8 bytes of a name, as the broker does.
- *
- * @returns a function `match`, where `match('orders')(0)` tells whether `patterns[0]` matches `orders`. The answer is
- *   `undefined` if the pattern is invalid, has no JavaScript equivalent or is too slow, or if the time limit shared by
- *   all patterns is exceeded. It is also `undefined` if it depends on the broker's Erlang version, as for `^\w` and `ä`.
+ * Compiles PCRE patterns with the broker's semantics, so that `match('orders')(0)` tells whether `patterns[0]` matches
+ * `orders`. The answer is `undefined` where `compileBytePattern` would throw, or once the shared time limit is
+ * exceeded.
  */
 export function compileBytePatterns(patterns: readonly string[]): PatternSet['match'] {
   const budget = new MatchBudget()

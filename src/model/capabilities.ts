@@ -3,17 +3,11 @@ import {MissingFromApi, type ToolError, UnsupportedFeature} from '../lib/errors.
 
 /** The versions of RabbitMQ that have a capability. */
 interface VersionRange {
-  /**
-   * The first version that has the capability. For a backported capability, a list names the first such version in each
-   * release series, the oldest first.
-   */
+  /** The first version with the capability or, if it was backported, the first of each series, the oldest first. */
   since?: string | readonly string[]
   /** The first version that no longer has the capability. */
   before?: string
-  /**
-   * The evidence for the range: a file of rabbitmq/rabbitmq-server, release notes, or the versions on which it was
-   * observed.
-   */
+  /** The evidence: a file of rabbitmq/rabbitmq-server, release notes, or the versions on which it was observed. */
   source: string
 }
 
@@ -21,15 +15,9 @@ interface VersionRange {
 export interface Feature extends VersionRange {
   /** A noun phrase that completes "RabbitMQ 3.8.19 does not have …". */
   description: string
-  /**
-   * Matches the API paths that exist only with the feature. If a request for such a path fails, the client checks whether
-   * the broker's version lacks the feature, and if so reports that as the cause.
-   */
+  /** The API paths that exist only with the feature. Its absence then explains a failed request. */
   endpoint?: RegExp
-  /**
-   * Whether only the HTTP API for the feature depends on the version. On versions without that API, the node's CLI tool
-   * still has the feature, so the command works with `--via`.
-   */
+  /** Whether only the HTTP API depends on the version, so that the command still works with `--via`. */
   isApiOnly?: true
 }
 
@@ -47,10 +35,7 @@ export const testedVersions = [
   '4.3',
 ]
 
-/**
- * The features that some versions lack, ordered by first version. docs/reference/compatibility.md is generated from
- * this table.
- */
+/** The features that some versions lack, by first version. docs/reference/compatibility.md is generated from them. */
 export const features = {
   operatorPolicies: {
     description: 'operator policies',
@@ -320,9 +305,7 @@ const capabilities = {
   decimalSizeUnits: {since: '3.13', source: 'rabbit_resource_monitor_misc.erl'},
   /** Quorum queues have a delivery limit of 20 unless another is set, and -1 means none. */
   defaultDeliveryLimit: {since: '4.0', source: 'release notes of 4.0.1'},
-  /**
-   * The broker adds `x-queue-type` to a queue declaration that omits it, even if the virtual host has no default type.
-   */
+  /** The broker adds `x-queue-type` to a declaration that omits it, even if the virtual host has no default type. */
   implicitQueueType: {since: '4.0', source: 'rabbit_amqqueue.erl'},
   /** Quorum queues support message priorities, so a message may overtake others. */
   quorumPriorities: {since: '4.0', source: 'rabbit_fifo.erl'},
@@ -334,10 +317,7 @@ const capabilities = {
   globalPrefetchReport: {before: '4.0', source: 'seen on 3.13.7 and 4.0.5'},
   /** A policy with `queue-leader-locator` applies to classic queues. */
   classicLeaderLocator: {since: '4.0', source: 'rabbit_classic_queue.erl'},
-  /**
-   * `GET /api/vhosts` shows the node's default queue type for a virtual host that has none of its own. Seen on 4.2.5,
-   * and not on 4.0.5.
-   */
+  /** `GET /api/vhosts` shows the node's default queue type if a virtual host has none (seen on 4.2.5, not 4.0.5). */
   listedDefaultQueueType: {since: '4.0.6', source: 'rabbit_mgmt_wm_vhosts.erl'},
   /** The list of deprecated features says which are denied. */
   deprecatedFeatureStates: {since: '4.1', source: 'seen on 4.0.5 and 4.2.5'},
@@ -391,9 +371,7 @@ const capabilities = {
   topicPermissionsNeedExchange: {since: '4.3.2', source: 'rabbit_auth_backend_internal.erl'},
   /** A binding key of a topic exchange can have at most two `#` wildcards. */
   topicWildcardLimit: {since: '4.3.5', source: 'release notes of 4.3.5'},
-  /**
-   * A shovel with `src-delete-after` and a reconnect delay is restarted only after a failure, and not when it has finished.
-   */
+  /** A shovel with `src-delete-after` and a reconnect delay restarts only after a failure, not when it has finished. */
   transientShovels: {before: '4.3.5', source: 'rabbit_shovel_dyn_worker_sup.erl'},
 
   /** `cluster_status` shows CPU cores. */
@@ -421,10 +399,7 @@ const capabilities = {
   cliNamesAddress: {since: '3.12', source: 'deps/rabbitmq_cli'},
   /** Deleting an unknown user, or its permissions, is not an error. */
   cliIgnoresMissingUsers: {since: '3.12', source: 'rabbit_auth_backend_internal.erl'},
-  /**
-   * Errors of the CLI tools quote Erlang strings as `~c"text"`. This depends on the Elixir version that RabbitMQ was built
-   * with.
-   */
+  /** CLI errors quote Erlang strings as `~c"text"`. This depends on the Elixir version of the RabbitMQ build. */
   cliSigils: {since: '3.12', source: 'seen on 3.10.8 and 3.12.13'},
   /** `delete_queue` reports an unmet `--if-empty` or `--if-unused` as an AMQP error instead of a usage error. */
   cliAmqpErrors: {since: '3.12.5', source: 'deps/rabbitmq_cli'},
@@ -478,10 +453,7 @@ export type Capability = keyof typeof capabilities
 /** The version of one node, or those of several. */
 export type Versions = string | readonly string[]
 
-/**
- * Whether all the given RabbitMQ versions, such as those of a cluster's nodes, have a capability. A version newer than any
- * in `capabilities` is assumed to have the newest known behaviour.
- */
+/** Whether all the versions have a capability. A newer version is assumed to have the newest known behaviour. */
 export const supports = (versions: Versions, capability: Capability): boolean =>
   [versions].flat().every((version) => isInRange(version, capabilities[capability]))
 
@@ -492,11 +464,7 @@ function isInRange(version: string, {since, before}: VersionRange): boolean {
   return firstVersion === undefined || isAtLeast(version, firstVersion)
 }
 
-/**
- * Explains why a feature is missing, such as `RabbitMQ 3.8.19 does not have streams, added in 3.9`.
- *
- * @returns `undefined` if every one of the versions has the feature
- */
+/** Returns a reason such as `RabbitMQ 3.8.19 does not have streams, added in 3.9`, or `undefined` if all have it. */
 export function describeMissing(versions: Versions, name: FeatureName): string | undefined {
   const version = [versions].flat().find((each) => !supports(each, name))
   if (version === undefined) return undefined
@@ -506,10 +474,7 @@ export function describeMissing(versions: Versions, name: FeatureName): string |
   return `RabbitMQ ${version} does not have ${description}, ${history}`
 }
 
-/**
- * Returns an error (exit code 69) for the first feature in `names` that any of the RabbitMQ `versions` lacks, or
- * `undefined`.
- */
+/** Returns an error (69) for the first of the features that any of the versions lacks, or `undefined`. */
 export function findUnsupportedError(versions: Versions, names: readonly FeatureName[]): ToolError | undefined {
   for (const name of names) {
     const reason = describeMissing(versions, name)

@@ -17,20 +17,17 @@ export interface DeadLetterRoute {
   /** Whether dead letters without a `CC` header reach any queue. */
   arrival: Certainty
   /**
-   * The routing keys for which dead letters may be unroutable. Each entry has a key or pattern with which the source
-   * queue is bound (`messages`), and whether dead letters with that key reach a queue (`arrival`). Empty if a
-   * dead-letter routing key is set, because it replaces the original keys.
+   * The binding keys and patterns of the source queue with which dead letters may be unroutable. Empty if a dead-letter
+   * routing key is set, because it replaces the original keys.
    */
   uncertainRoutes: {messages: Messages; arrival: Certainty}[]
 }
 
 /**
- * Finds the queues that a queue's dead letters reach. Without a dead-letter routing key, messages keep their original
- * keys. Those are assumed to be the queue's binding keys and its name, which is the key of a message that arrived
- * through the default exchange.
+ * Finds the route of a queue's dead letters; `undefined` if it has no dead-letter exchange. Without a dead-letter
+ * routing key, their keys are assumed to be the queue's binding keys and, for the default exchange, its name.
  *
  * @param exists whether a queue exists, which matters for the default exchange
- * @returns `undefined` if the queue has no dead-letter exchange
  * @see https://www.rabbitmq.com/docs/dlx#routing
  */
 export function findDeadLetterRoute(

@@ -9,10 +9,7 @@ import {mqttQos0Type} from './queue_counts.js'
 
 /** What policies are matched against: an exchange name, or a queue name and type. The object need not exist. */
 export type PolicyTarget = ({queue: string; type: string} | {exchange: string}) & {
-  /**
-   * The name of the policy that the broker reports for the queue or exchange. `resolveEffectivePolicy` prefers this policy
-   * if several of equal priority match.
-   */
+  /** The policy that the broker reports for the object. It is preferred if several of equal priority match. */
   reported?: string | null | undefined
 }
 
@@ -43,28 +40,22 @@ export function resolveEffectivePolicy(target: PolicyTarget, rules: PolicyRules)
   return resolvePossiblePolicies(target, rules)[0] as EffectivePolicy
 }
 
-/**
- * Finds a policy or operator policy that might apply to a queue or an exchange, but whose pattern rmqctl cannot
- * evaluate: it has no JavaScript equivalent, or takes too long to match. Returns `undefined` if there is none.
- */
+/** Finds a policy or operator policy that might apply, but whose pattern is unsupported or too slow to match. */
 export const findUnknownPolicy = (target: PolicyTarget, rules: PolicyRules): NamedPolicy | undefined =>
   findCandidates(rules.policies, target, rules.version, 0).unknown[0] ??
   findCandidates(rules.operatorPolicies, target, rules.version, 0).unknown[0]
 
 /**
- * The maximum number of policies per queue or exchange whose pattern rmqctl cannot evaluate. With more,
- * `resolvePossiblePolicies` throws. The limit bounds the cost of the risk analysis, which must assume that any of them
- * may apply, and compares every possible old policy with every possible new one.
+ * Bounds the cost of the risk analysis, which must assume that any policy with an unknown pattern may apply, and
+ * compares every possible old policy with every possible new one.
  */
 const maxUnknownPolicies = 5
 
 /**
- * Returns every combination of policy and operator policy that the broker may apply to a queue or an exchange. There are
- * several if policies of equal priority match, in which case the broker's choice is undefined, or if a pattern cannot be
- * evaluated.
+ * Returns every combination of policy and operator policy that the broker may apply. There are several if policies of
+ * equal priority match, among which the broker's choice is undefined, or if a pattern cannot be evaluated.
  *
- * @throws ToolError (65) if more than five policies, or more than five operator policies, might apply but have a
- *   pattern that cannot be evaluated
+ * @throws ToolError (65) if more than five patterns of possible policies, or of operator policies, cannot be evaluated
  */
 export function resolvePossiblePolicies(target: PolicyTarget, rules: PolicyRules): EffectivePolicy[] {
   const listCandidates = (policies: readonly NamedPolicy[]) => {
@@ -92,8 +83,8 @@ const unknownPatternError = ({name, vhost}: NamedPolicy) =>
   )
 
 /**
- * Lists the matching policies by descending priority, then by name. The broker applies only one: the first, or another
- * of equal priority.
+ * Lists the matching policies by descending priority, then by name. The broker applies only one of the highest
+ * priority.
  *
  * @throws ToolError (65) if a pattern cannot be evaluated
  */
@@ -107,10 +98,7 @@ export function listMatching(policies: readonly NamedPolicy[], target: PolicyTar
   })
 }
 
-/**
- * Finds the policies that may be in effect for a queue or an exchange (`candidates`). `unknown` lists the candidates whose
- * pattern rmqctl cannot evaluate. The search stops once `unknown` has more than `maxUnknown` entries.
- */
+/** `unknown` lists the candidates whose pattern cannot be evaluated. The search stops once it exceeds `maxUnknown`. */
 function findCandidates(policies: readonly NamedPolicy[], target: PolicyTarget, version: string, maxUnknown: number) {
   const {sorted, match} = compilePolicies(policies)
   const isMatch = match(nameOf(target))
@@ -138,10 +126,7 @@ interface CompiledPolicies {
 
 const compiledPolicyCache = new WeakMap<readonly NamedPolicy[], CompiledPolicies>()
 
-/**
- * Sorts policies by descending priority and compiles their patterns. The result is cached, so that all queues of a virtual
- * host share one time limit for pattern matching.
- */
+/** The result is cached, so that all queues of a virtual host share one time limit for pattern matching. */
 const compilePolicies = (policies: readonly NamedPolicy[]): CompiledPolicies =>
   getOrCompute(compiledPolicyCache, policies, () => {
     const sorted = policies.toSorted(byPriority)
@@ -152,10 +137,7 @@ const compilePolicies = (policies: readonly NamedPolicy[]): CompiledPolicies =>
 const byPriority = (a: NamedPolicy, b: NamedPolicy) =>
   Number(b.priority) - Number(a.priority) || compareBytes(a.name, b.name)
 
-/**
- * Whether a policy would apply to a queue or an exchange if its pattern matched: `apply-to` covers the object, and for a
- * queue, the queue type supports all keys of the policy.
- */
+/** Whether a policy would apply if its pattern matched, judging by `apply-to` and the keys of the queue type. */
 export const isApplicable = (target: PolicyTarget, policy: NamedPolicy, version: string): boolean =>
   matchesApplyTo(target, policy) &&
   ('exchange' in target || findUnsupportedSettings(policy, target.type, version).length === 0)
@@ -165,26 +147,18 @@ function matchesApplyTo(target: PolicyTarget, {'apply-to': applyTo}: NamedPolicy
   return applyTo === 'all' || applyTo === 'queues' || applyTo === applyToByQueueType[target.type]
 }
 
-/**
- * Lists the keys of a policy that a queue type does not support. A single one disables the whole policy for such
- * queues.
- */
+/** Lists the keys of a policy that a queue type does not support. A single one disables the whole policy for it. */
 export function findUnsupportedSettings(policy: Pick<Policy, 'definition'>, type: string, version: string): string[] {
   const unsupportedKeys = listUnsupportedSettings(type, version)
   return Object.keys(policy.definition).filter((setting) => unsupportedKeys.has(setting))
 }
 
-/**
- * Why a policy does not apply: a setting that the queue type does not support, or another policy that takes precedence.
- */
+/** Why a policy does not apply: an unsupported setting, or another policy that takes precedence. */
 export type PolicyBlocker = {setting: string} | {policy: NamedPolicy}
 
 /**
- * Determines why a policy has no effect on a queue that it matches.
- *
- * @param policy one of `rules.policies`
- * @returns `undefined` if the policy does not match the queue, if it is in effect, or if the answer depends on a pattern
- *   that rmqctl cannot evaluate
+ * Determines why `policy`, one of `rules.policies`, has no effect on a queue that it matches. Returns `undefined` if it
+ * does not match or is in effect, or if the answer depends on a pattern that cannot be evaluated.
  */
 export function findPolicyBlocker(
   policy: NamedPolicy,
@@ -217,10 +191,6 @@ export function mergeDefinitions(policyDefinition: JsonObject, operatorDefinitio
   return {...policyDefinition, ...merged}
 }
 
-/**
- * Returns the effective value of a setting that a policy sets to `value` and an operator policy to `limit`. For example,
- * the lower `max-length` applies.
- */
 function mergeSetting(name: string, value: Json | undefined, limit: Json): Json {
   if (value === undefined) return limit
   if (name === 'ha-mode') return ['all', 'exactly'].find((mode) => mode === value || mode === limit) ?? limit
@@ -232,10 +202,7 @@ function mergeSetting(name: string, value: Json | undefined, limit: Json): Json 
   return isValueLarger === prefersLarger ? value : limit
 }
 
-/**
- * Ranks a value of `ha-params`. If both a policy and an operator policy set one, the higher rank applies. Any number of
- * mirrors outranks a list of nodes, and a longer list outranks a shorter one (rabbit_mirror_queue_misc.erl).
- */
+/** Any number of mirrors outranks a list of nodes, and a longer list a shorter one (rabbit_mirror_queue_misc.erl). */
 const rankMirrors = (params: Json) => (Array.isArray(params) ? -1 / params.length : Number(params))
 
 const isNegative = (value: Json) => Number(value) < 0
@@ -256,10 +223,7 @@ const selectorSettings = 'selector-fields selector-field-max-bytes'
 const classicOnlySettings =
   'max-priority queue-mode queue-master-locator ha-mode ha-params ha-sync-mode ha-sync-batch-size ha-promote-on-shutdown ha-promote-on-failure'
 
-/**
- * Policy keys, separated by spaces, that a queue type does not support. `with` restricts the entry to the RabbitMQ versions
- * that have a capability, and `without` to those that lack one.
- */
+/** `keys` are separated by spaces. `with` and `without` restrict the entry to versions by a capability. */
 interface UnsupportedSettings {
   keys: string
   with?: Capability
@@ -293,10 +257,6 @@ const unsupportedByQueueType: Partial<Record<string, readonly UnsupportedSetting
 
 const unsupportedSettingsCache = new Map<string, Set<string>>()
 
-/**
- * Lists the policy keys that a queue type does not support on a version. Queues of that type ignore the whole policy if
- * it has such a key.
- */
 const listUnsupportedSettings = (type: string, version: string): Set<string> =>
   getOrCompute(unsupportedSettingsCache, `${type} ${version}`, () => {
     const groups = (unsupportedByQueueType[type] ?? []).filter(

@@ -11,11 +11,6 @@ const coreApplications = new Set(
   ).split(' '),
 )
 
-/**
- * Whether an Erlang application belongs to Erlang/OTP or the RabbitMQ core. Any other is a plugin or a plugin's
- * dependency.
- *
- * @param version the RabbitMQ version; the core depends on `cowlib` from 4.1 on
- */
+/** Whether an application belongs to Erlang/OTP or the core of RabbitMQ `version`, and not to a plugin. */
 export const isCoreApplication = (name: string, version: string): boolean =>
   coreApplications.has(name) || (name === 'cowlib' && supports(version, 'cowlibInCore'))

@@ -6,9 +6,8 @@ import type {Binding, Exchange} from './topology.js'
 // a task. rmqctl therefore delivers messages to a queue through its lasting exchange, which it does not delete.
 
 /**
- * The properties of the exchange `QUEUE.rmqctl`, through which rmqctl delivers messages to one queue. It is a fanout
- * exchange, so messages can keep their routing keys and a `CC` header causes no copies. It is auto-delete, so it disappears
- * with the queue. A shovel that publishes to it then fails, instead of losing messages as unroutable.
+ * A lasting exchange is a fanout, so messages keep their routing keys and a `CC` header causes no copies. It is
+ * auto-delete, so it disappears with the queue, and a shovel then fails instead of losing messages as unroutable.
  */
 export const lastingExchangeProperties = {
   type: 'fanout',
@@ -22,10 +21,7 @@ export const lastingSuffix = '.rmqctl'
 
 const maxNameBytes = 255
 
-/**
- * How many characters of a queue's name go into the fallback exchange name `QUEUE.HASH.rmqctl`. Even at four bytes per
- * character, the whole name stays within AMQP's 255 bytes.
- */
+/** Even at four bytes per character, the fallback name stays within AMQP's 255 bytes. */
 const maxPrefixLength = 50
 
 type BindingEnds = Pick<Binding, 'source' | 'destination' | 'destination_type'>
@@ -37,10 +33,8 @@ export interface ExchangeTopology {
 }
 
 /**
- * Lists the possible names of the exchange through which rmqctl delivers messages to `queue`, best first:
- * `QUEUE.rmqctl`, unless the broker would reject that name, and `QUEUE.HASH.rmqctl`, which shortens a long queue name.
- * Both start like the queue's name, so that a permission for that prefix covers them. The reserved prefix `amq.`
- * becomes `amq-`.
+ * Lists the possible names of a queue's lasting exchange, best first: `QUEUE.rmqctl`, if the broker allows it, and
+ * `QUEUE.HASH.rmqctl`. Both start like the queue's name, so that a permission for that prefix covers them.
  */
 export function listLastingNames(queue: string): [string, ...string[]] {
   const preferred = `${queue}${lastingSuffix}`
@@ -54,10 +48,7 @@ export function listLastingNames(queue: string): [string, ...string[]] {
 const hasLastingProperties = (exchange: ExchangeTopology['exchanges'][number]): boolean =>
   exchange.type === 'fanout' && exchange.auto_delete === true && exchange.durable !== false && !exchange.internal
 
-/**
- * Returns the names of the `QUEUE.rmqctl` exchanges, which rmqctl declares to deliver messages to a single queue. An
- * exchange that has a binding to or from anything other than that queue is left out.
- */
+/** Returns the names of the lasting exchanges, except those with a binding to or from anything but their queue. */
 export function findLastingExchanges({exchanges, bindings}: ExchangeTopology): Set<string> {
   const candidates = exchanges.filter((each) => each.name.endsWith(lastingSuffix) && hasLastingProperties(each))
   const names = new Set(candidates.map(({name}) => name))
@@ -69,9 +60,8 @@ export function findLastingExchanges({exchanges, bindings}: ExchangeTopology): S
 }
 
 /**
- * Returns a function that maps a queue to the exchange through which rmqctl delivers to it: `orders` to
- * `orders.rmqctl`, for example. Among the names from `listLastingNames`, it prefers an existing rmqctl exchange that
- * routes nowhere else, and then an unused name. It returns `undefined` if other exchanges have taken all the names.
+ * Returns a function that names a queue's lasting exchange. It prefers an existing one that routes nowhere else, then
+ * an unused name, and returns `undefined` if other exchanges have taken all names.
  */
 export function createLastingChooser({exchanges, bindings}: ExchangeTopology): (queue: string) => string | undefined {
   const exchangesByName = new Map(exchanges.map((exchange) => [exchange.name, exchange]))

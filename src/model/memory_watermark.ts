@@ -15,9 +15,8 @@ interface MemorySettings {
 const pageBytes = 4096
 
 /**
- * Returns a node's configured memory high watermark, or `undefined` if it cannot be shown to yield the memory limit
- * that the node reports. The two can disagree because `set_vm_memory_high_watermark` changes the limit, but not the
- * configuration in the application environment (3.13.7 to 4.3.6).
+ * Returns a node's configured watermark, or `undefined` if it cannot be shown to yield the reported limit.
+ * `set_vm_memory_high_watermark` changes the limit, but not the application environment (3.13.7 to 4.3.6).
  *
  * @param limitBytes `mem_limit` of `GET /api/nodes/{name}`
  * @param localBytes the memory of this machine, on which the node may run
@@ -41,12 +40,8 @@ export function findCurrentWatermark(
 }
 
 /**
- * Infers the total memory of a node, which the API does not report, from its memory limit. The first match applies:
- * - The limit is a round fraction of this machine's memory, such as 0.4: returns `[localBytes]`.
- * - The limit is a whole number of MB or MiB: returns `[]`, because it was probably set as an absolute size.
- * - Otherwise, returns `[limitBytes / fraction]`, rounded to whole memory pages.
- *
- * @param fraction the configured relative memory watermark
+ * The API does not report a node's total memory. A limit that is a round fraction of `localBytes` suggests this
+ * machine, and a whole number of MB or MiB was probably set as an absolute size.
  */
 function inferTotalBytes(fraction: number, limitBytes: number, localBytes: number): number[] {
   const localFraction = Number((limitBytes / localBytes).toFixed(3))
@@ -55,10 +50,7 @@ function inferTotalBytes(fraction: number, limitBytes: number, localBytes: numbe
   return [Math.round(limitBytes / fraction / pageBytes) * pageBytes]
 }
 
-/**
- * Returns the numbers of bytes that a configured size such as `"2G"` may stand for: one for powers of 1000 and one for
- * powers of 1024, because RabbitMQ versions differ. Empty if the term is not a size.
- */
+/** Returns a size such as `"2G"` in powers of both 1000 and 1024, because RabbitMQ versions differ. */
 function parseBytes(term: Term | undefined): number[] {
   if (typeof term === 'number') return [term]
   const [, digits, prefix = ''] = /^(\d+)([kmgtp]?)i?b?$/.exec(termToString(term)?.toLowerCase() ?? '') ?? []

@@ -23,8 +23,7 @@ export function matchesStoredHash(password: string, {password_hash, hashing_algo
 
 /**
  * Whether a user's `password_hash` has the right length for its `hashing_algorithm`, so that some password can match
- * it. The broker stores a wrong length or an unknown algorithm without complaint. An unknown algorithm whose name
- * starts with `rabbit` is assumed to come from a plugin, and passes with any hash longer than the salt.
+ * it. The broker stores a wrong length or an unknown algorithm without complaint.
  */
 export function isWellFormedHash({password_hash, hashing_algorithm}: JsonObject): boolean {
   const name = String(hashing_algorithm ?? 'rabbit_password_hashing_sha256')

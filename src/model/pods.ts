@@ -18,10 +18,7 @@ interface Variable {
   valueFrom?: {fieldRef?: {fieldPath: string}}
 }
 
-/**
- * Whether the value of -n may be the name of a Kubernetes pod: `POD` or `rabbit@POD`. Plain `rabbit` is excluded,
- * because it means whichever node serves the HTTP requests.
- */
+/** Whether the value of -n may name a pod: `POD` or `rabbit@POD`. Plain `rabbit` means the serving node. */
 export const mayNamePod = (node: string): boolean => node !== 'rabbit' && /^(rabbit@)?[^@.]+$/.test(node)
 
 /** Extracts the pod name from a node name: `mq-0` for `mq-0`, `rabbit@mq-0` and `rabbit@mq-0.mq-headless.prod`. */
@@ -31,9 +28,8 @@ export const toPodName = (node: string): string => node.replace(/^.*@|\..*$/g, '
 export const findBrokerContainer = ({spec}: Pod) => spec.containers.find(({name}) => name === 'rabbitmq')
 
 /**
- * Returns the name of the node on a pod: its variable RABBITMQ_NODENAME, or Bitnami's RABBITMQ_NODE_NAME. If the pod's
- * specification does not determine either, or the name's host is not this pod, the result is RabbitMQ's default,
- * `rabbit@POD`.
+ * Returns the name of the node on a pod, from its environment variables, or else RabbitMQ's default, `rabbit@POD`.
+ * RABBITMQ_NODE_NAME is Bitnami's variable.
  *
  * @see https://kubernetes.io/docs/tasks/inject-data-application/define-interdependent-environment-variables/
  */

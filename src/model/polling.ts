@@ -1,14 +1,10 @@
-/**
- * The `message_stats` counters of `basic.get`, which queues and channels report in the same way. `get_empty` exists from
- * RabbitMQ 3.8 on.
- */
+/** The `message_stats` counters of `basic.get` on queues and channels. `get_empty` exists from 3.8 on. */
 export type PollCounters = {
   get?: number
   get_no_ack?: number
   get_empty?: number
 }
 
-/** A queue or a channel, with the counters that show whether it has received or sent `basic.get` requests. */
 type Pollable = {vhost: string; message_stats?: PollCounters}
 
 /** The API fields with the `basic.get` counters of a queue or a channel. */

@@ -2,10 +2,8 @@ import type {JsonObject} from '../lib/json.js'
 import type {PollCounters} from './polling.js'
 
 /**
- * The key of a property that is set on a queue if its message counts come from the statistics, and so are seconds old.
- * The value says why current counts (`enable_queue_totals`) were unavailable:
- * - `always`: RabbitMQ is older than 3.8.
- * - `blocked`: an unresponsive queue blocked the request.
+ * Marks a queue whose counts come from the statistics, because `enable_queue_totals` was unavailable: `always` before
+ * 3.8, and `blocked` if an unresponsive queue blocked the request.
  */
 export const countsFromStatistics = Symbol('countsFromStatistics')
 

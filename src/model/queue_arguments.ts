@@ -14,10 +14,7 @@ const classicAndQuorumArguments = [
   ...['x-dead-letter-exchange', 'x-dead-letter-routing-key'],
 ]
 
-/**
- * For each queue type, the arguments of other types that rmqctl refuses in a queue's definition, whatever the RabbitMQ
- * version. Definitions exported from a broker are exempt.
- */
+/** The arguments of other types that rmqctl refuses for each queue type, on any version, except in an export. */
 export const unsupportedArguments: Partial<Record<string, readonly string[]>> = {
   classic: [...quorumArguments, ...streamArguments],
   quorum: [...classicArguments, ...streamArguments],
@@ -41,10 +38,7 @@ const rejectedSince43: Readonly<Record<string, readonly string[]>> = {
   quorum: ['x-stream-filter-size-bytes'],
 }
 
-/**
- * Lists the arguments of a queue that RabbitMQ has rejected in a declaration only since 4.3. Empty if `version` is
- * older.
- */
+/** Lists the arguments of a queue that RabbitMQ rejects only from 4.3 on. Empty if `version` is older. */
 export function listRejectedArguments(type: string, args: JsonObject, version: string): string[] {
   if (!supports(version, 'strictQueueArguments')) return []
   const isClassicQueueV1 = (name: string) => name === 'x-queue-version' && Number(args[name]) === 1
@@ -57,9 +51,6 @@ const capabilitiesBySetting: readonly [RegExp, Capability][] = [
   [/^(x-)?(delayed-retry-(type|min|max)|consumer-disconnected-timeout)$/, 'quorumRedeliverySettings'],
 ]
 
-/**
- * Whether a queue setting was introduced after RabbitMQ `version`. That version ignores the setting as a queue argument, and
- * rejects it in a policy.
- */
+/** Whether a setting is newer than `version`, which ignores it as a queue argument, and rejects it in a policy. */
 export const isNewerSetting = (name: string, version: string): boolean =>
   capabilitiesBySetting.some(([pattern, capability]) => !supports(version, capability) && pattern.test(name))

@@ -8,10 +8,7 @@ import {countsFromStatistics, type Queue} from './queue.js'
  */
 export type Count = number | 'unknown'
 
-/**
- * The fields of `GET /api/queues` that show whether a queue is running, and why not. They need no statistics (3.10.8 to
- * 4.3.6).
- */
+/** The fields that show whether a queue is running, and why not. They need no statistics (3.10.8 to 4.3.6). */
 export const availabilityFields = ['type', 'state', 'node', 'members', 'online'] as const
 
 type Availability = Partial<Pick<Queue, (typeof availabilityFields)[number] | typeof countsFromStatistics>>
@@ -25,20 +22,14 @@ const unavailableStates = ['down', 'stopped', 'crashed', 'terminated', 'minority
 export const isAvailable = (queue: Availability): boolean =>
   !unavailableStates.includes(queue.state ?? '') && !hasLostQuorum(queue)
 
-/**
- * Returns how many more members of a quorum queue or stream can stop without losing the majority. The result is
- * negative if the majority is already lost.
- */
+/** Returns how many more members can stop without losing the majority; negative if it is already lost. */
 export const countSpareMembers = (members: readonly string[], online: readonly string[]): number =>
   online.length - Math.floor(members.length / 2) - 1
 
 const hasLostQuorum = ({type, members, online}: Availability): boolean =>
   type === 'quorum' && members !== undefined && online !== undefined && countSpareMembers(members, online) < 0
 
-/**
- * Whether a quorum queue is electing a leader: it is `down` for a few seconds although a majority of its members is
- * online.
- */
+/** Whether a quorum queue is electing a leader: it is `down` for seconds although a majority is online. */
 export const isElecting = (queue: Availability): boolean =>
   queue.type === 'quorum' && queue.state === 'down' && queue.online !== undefined && !hasLostQuorum(queue)
 
@@ -56,10 +47,7 @@ export const hasNoReplica = ({type, state, online}: Availability): boolean =>
 export const noReplicaAdvice =
   'If its declaration was interrupted, delete it and declare it again; otherwise restart its nodes'
 
-/**
- * Changes the state `running` to `minority`. Call it only for an unavailable queue: a quorum queue that has lost its
- * majority may still report `running`.
- */
+/** Changes `running`, which a queue without quorum may report, to `minority`. Call it only for unavailable queues. */
 export const withOutageState = (queue: Queue): Queue =>
   queue.state === 'running' ? {...queue, state: 'minority'} : queue
 
@@ -99,10 +87,7 @@ type CountField = (typeof totalFields)[number] | 'message_bytes' | 'message_byte
 
 type Counted = Partial<Record<CountField, number>> & Availability
 
-/**
- * Reads a count, such as `messages`, from a queue, channel or connection. Returns `'unknown'` if the API omitted the field
- * or the queue is not running.
- */
+/** Reads a count of a queue, channel or connection; `'unknown'` if it is omitted or the queue is not running. */
 export function countOf(owner: Counted, field: CountField = 'messages'): Count {
   if (!isAvailable(owner)) return 'unknown'
   if (owner.type === mqttQos0Type) return field === 'consumers' ? 1 : 0
@@ -129,10 +114,7 @@ export const describeMessages = (count: Count): string =>
 export const describeOutage = (queue: Pick<Queue, 'vhost' | 'name'> & Availability): string =>
   `queue '${queue.name}' in vhost '${queue.vhost}' ${describeState(queue)}`
 
-/**
- * Returns a warning that the counts of unavailable queues are unknown. It names the first such queue and says how many more
- * there are. Returns `undefined` if all `queues` are available.
- */
+/** Returns a warning that the counts of unavailable queues are unknown, or `undefined` if all are available. */
 export function describeUnknownCounts(queues: readonly Queue[], vhost: string): string | undefined {
   const [first, ...others] = queues.filter((queue) => !isAvailable(queue))
   const more = others.length > 0 ? `, as are those of ${pluralize(others.length, 'other queue')}` : ''

@@ -4,7 +4,6 @@ import type {FeatureName} from './capabilities.js'
 // Finds the features that the settings of an object need. An older broker accepts and ignores most settings that it
 // does not know, so they have to be checked before the request.
 
-/** The version-dependent RabbitMQ feature that each value of a queue argument needs. */
 const featuresByArgument: Partial<Record<string, Partial<Record<string, FeatureName>>>> = {
   'x-queue-type': {quorum: 'quorumQueues', stream: 'streams'},
   'x-overflow': {'reject-publish': 'rejectPublish', 'reject-publish-dlx': 'rejectPublishDlx'},
@@ -59,12 +58,7 @@ const featuresByComponent: Partial<Record<string, FeatureName>> = {
 
 const toObject = (value: Json | undefined): JsonObject => (isObject(value) ? value : {})
 
-/**
- * Lists the version-dependent RabbitMQ features needed to create an object.
- *
- * @param category its list in a definitions file, such as `queues`
- * @param item the object in the format of such a file
- */
+/** Lists the features needed to create an item from the list `category` of a definitions file, such as `queues`. */
 export function listItemFeatures(category: string, item: JsonObject): FeatureName[] {
   switch (category) {
     case 'queues':

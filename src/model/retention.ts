@@ -8,11 +8,7 @@ import type {Queue} from './queue.js'
 /** The limits that apply to messages waiting in a classic or quorum queue. */
 export const backlogLimits = ['max-length', 'max-length-bytes', 'message-ttl', 'expires'] as const
 
-/**
- * The settings that make a queue drop messages. If both a policy and an argument set one, the stricter usually applies.
- * The policy takes precedence for a stream, and for the `expires` of a quorum queue on versions without the capability
- * `lowerQuorumExpiry`.
- */
+/** The settings that make a queue drop messages. Of a policy and an argument, the stricter usually applies. */
 export const retentionLimits = [...backlogLimits, 'delivery-limit', 'max-age'] as const
 
 export const lengthLimits = ['max-length', 'max-length-bytes'] as const
@@ -54,10 +50,7 @@ export class Retention {
     this.#version = version
   }
 
-  /**
-   * Returns the effective raw value of a setting, or `undefined`. The name is the policy key: `max-length`, not
-   * `x-max-length`.
-   */
+  /** Returns the effective raw value of a setting by its policy key: `max-length`, not `x-max-length`. */
   get(name: RetentionLimit | 'overflow' | `dead-letter-${'exchange' | 'routing-key' | 'strategy'}`): Json | undefined {
     const value = this.#resolve(name)
     // A quorum queue accepts reject-publish-dlx, and ignores it.
@@ -114,18 +107,14 @@ export class Retention {
   }
 
   /**
-   * Whether a limit may make the queue drop or dead-letter messages that no consumer has received. A stream's `max-age`
-   * is not considered.
+   * Whether a limit, other than a stream's `max-age`, may drop or dead-letter messages that no consumer has received.
    */
   get mayDiscard(): boolean {
     this.#mayDiscard ??= this.deadLettersRejections || this.listDroppingLimits().length > 0
     return this.#mayDiscard
   }
 
-  /**
-   * Whether the properties and headers of messages count toward the queue's `max-length-bytes`, in addition to their
-   * bodies.
-   */
+  /** Whether the properties and headers of messages count toward `max-length-bytes`. */
   get countsMetadata(): boolean {
     this.#countsMetadata ??= this.#queue.type === 'quorum' && supports(this.#version, 'quorumMetadataSize')
     return this.#countsMetadata
@@ -164,12 +153,7 @@ export class Retention {
     return Number.isFinite(this.limit('message-ttl')) && this.deadLetterExchange !== undefined
   }
 
-  /**
-   * Lists those of `backlogLimits` that make this queue drop or dead-letter unconsumed messages.
-   *
-   * @param baseline the settings of another queue; if given, a limit is listed only if it is stricter here than in
-   *   `baseline`
-   */
+  /** Lists the limits that drop or dead-letter unconsumed messages; with `baseline`, only those stricter than there. */
   listDroppingLimits(baseline?: Retention): RetentionLimit[] {
     const getDropThreshold = (retention: Retention | undefined, name: RetentionLimit) =>
       retention && (retention.dropsOldest || !name.startsWith('max-length'))
@@ -179,10 +163,7 @@ export class Retention {
   }
 }
 
-/**
- * Converts a limit to a number, and an age such as `7D` to milliseconds. An absent or negative limit becomes
- * `Infinity`.
- */
+/** An age such as `7D` becomes milliseconds, and an absent or negative limit becomes `Infinity`. */
 function toNumber(value: Json | undefined): number {
   const [, count, unit = ''] = /^(\d+)([YMDhms])$/.exec(String(value)) ?? []
   const unitMs = (secondsPerAgeUnit[unit] ?? 0) * 1000

@@ -43,16 +43,11 @@ export interface Route {
   kind: 'queue' | 'exchange'
   name: string
   via: 'binding' | 'alternate-exchange'
-  /**
-   * The binding that leads to this queue or exchange. Absent for an alternate exchange, and for a queue whose bindings the
-   * broker does not list, as while its node is down.
-   */
+  /** Absent for an alternate exchange, and for one of `queuesWithUnknownBindings`. */
   binding?: Pick<Binding, 'routing_key' | 'arguments'> | undefined
   /** For a step to an alternate exchange, the name of the policy that sets that exchange, if a policy does. */
   policy?: string | undefined
-  /**
-   * Whether every traced message that reaches the previous exchange goes on to this queue or exchange, and not just some.
-   */
+  /** Whether every traced message that reaches the previous exchange takes this step. */
   isCertain: boolean
   /** The type of the destination exchange. */
   type?: string
@@ -70,10 +65,7 @@ interface Hop {
   targets: {name: string; isQueue: boolean; isCertain: boolean; binding?: Route['binding']}[]
   /** Whether each message matches at least one binding. */
   isAlwaysMatched: boolean
-  /**
-   * The name of the alternate exchange that gets the unmatched messages. `undefined` if there is none, or if every message
-   * matches a binding.
-   */
+  /** The alternate exchange; `undefined` if there is none, or if every message matches a binding. */
   alternate: string | undefined
   /** Whether unmatched messages may go to an unknown alternate exchange, set by a policy that the user cannot see. */
   hasUnknownPolicy: boolean
@@ -85,15 +77,10 @@ const bindingKeys = new WeakMap<JsonObject, string>()
 export const toBindingKey = (binding: JsonObject) =>
   getOrCompute(bindingKeys, binding, () => toCanonicalJson(bindingFields.map((field) => binding[field] ?? null)))
 
-/**
- * The most bindings of a direct or topic exchange that are compared one by one. With more, searching a trie is cheaper.
- */
+/** With more bindings on a direct or topic exchange, searching a trie is cheaper than comparing each. */
 const maxUnindexedBindings = 4
 
-/**
- * The most results that `Routing` caches, each for one exchange and set of messages. A result takes about a kilobyte, and
- * there may be one for every binding.
- */
+/** A cached result takes about a kilobyte, and there may be one for every binding. */
 const maxCachedRoutes = 500
 
 /**
@@ -105,10 +92,7 @@ const maxCachedRoutes = 500
  */
 export class Routing {
   readonly queuesWithUnknownBindings: readonly string[]
-  /**
-   * The names of the `QUEUE.rmqctl` exchanges, through which rmqctl delivers to single queues. Their bindings are
-   * ignored when the routing keys in a queue are inferred.
-   */
+  /** Their bindings are ignored when the routing keys in a queue are inferred. */
   readonly lastingExchanges: ReadonlySet<string>
   readonly #exchanges: ReadonlyMap<string, Exchange>
   readonly #policies: ReadonlyMap<string, NamedPolicy['definition']>
@@ -148,10 +132,7 @@ export class Routing {
     return (args?.['alternate-exchange'] ?? this.#policies.get(policy ?? '')?.['alternate-exchange'])?.toString()
   }
 
-  /**
-   * Whether `exchange`, and all exchanges that it leads to, have the same types, alternate exchanges and bindings in this
-   * `Routing` and in `other`. Bindings are compared by reference.
-   */
+  /** Whether all routes from `exchange` are the same in `other`. Bindings are compared by reference. */
   hasRoutesOf(other: Routing, exchange: string): boolean {
     const isSame = (name: string) =>
       this.findExchange(name)?.type === other.findExchange(name)?.type &&
@@ -160,10 +141,7 @@ export class Routing {
     return [this, other].every((routing) => routing.findReachableExchanges(exchange).every(isSame))
   }
 
-  /**
-   * Lists the bindings that a change takes out of the path of messages. They are reachable from `exchange` in this
-   * `Routing` (before the change), but not from `otherExchange` in `other` (after it).
-   */
+  /** Lists the bindings that are reachable from `exchange` here, but not from `otherExchange` in `other`. */
   listLostBindings(exchange: string, other: Routing, otherExchange: string): readonly Binding[] {
     const cache = getOrCompute(this.#lostBindings, other, () => new Map())
     return getOrCompute(cache, JSON.stringify([exchange, otherExchange]), () => {
@@ -178,10 +156,7 @@ export class Routing {
     })
   }
 
-  /**
-   * Returns the names of the queues that messages published to an exchange possibly or certainly reach. Empty for the
-   * default exchange if `messages` has no routing key.
-   */
+  /** Returns the queues that messages may reach. Empty for the default exchange if `messages` has no routing key. */
   findReachableQueues(exchange: string, messages: Messages = {}): ReadonlySet<string> {
     const hops = this.#follow(exchange, messages)
     return getOrCompute(this.#queuesByHops, hops, () => {
@@ -191,10 +166,7 @@ export class Routing {
     })
   }
 
-  /**
-   * Returns the names of the queues that are certain to get all of `messages` when these are published to `exchange`. A
-   * queue counts only if a single chain of bindings or alternate exchanges carries all of them.
-   */
+  /** Returns the queues to which a single chain of bindings or alternate exchanges carries all of `messages`. */
   findCertainQueues(exchange: string, messages: Messages = {}): Set<string> {
     const hops = this.#follow(exchange, messages)
     const reached = {exchange: new Set([exchange]), queue: new Set<string>()}
@@ -204,10 +176,7 @@ export class Routing {
     return reached.queue
   }
 
-  /**
-   * Returns the tree of exchanges and queues that messages published to `exchange` may reach. Like the broker, it follows
-   * each exchange only once.
-   */
+  /** Returns the tree of routes that messages may take. Like the broker, it follows each exchange only once. */
   trace(exchange: string, messages: Messages = {}): Route[] {
     const hops = this.#follow(exchange, messages)
     const visited = new Set([exchange])
@@ -232,10 +201,8 @@ export class Routing {
   }
 
   /**
-   * Returns whether messages published to an exchange are routed to any queue. `certainly` means that every message
-   * reaches at least one queue, though not necessarily the same one.
-   *
-   * @param counts selects the queues to consider; defaults to all
+   * Returns whether messages reach any queue that `counts`. `certainly` means that each reaches at least one, though
+   * not necessarily the same one.
    */
   reachesQueue(exchange: string, messages: Messages = {}, counts: (queue: string) => boolean = () => true): Certainty {
     if (exchange === '' && messages.routingKey === undefined) return 'possibly'
@@ -246,10 +213,7 @@ export class Routing {
     return [...hops.values()].some(mayDeliver) ? 'possibly' : 'never'
   }
 
-  /**
-   * Whether the destinations of a message published to `exchange` may depend on the message, such as on its routing key or
-   * headers.
-   */
+  /** Whether the destinations of a message may depend on the message, such as on its routing key or headers. */
   dependsOnKey(exchange: string): boolean {
     const hops = [...this.#follow(exchange, {}).values()]
     return exchange === '' || hops.some(({targets}) => targets.some(({isCertain}) => !isCertain))
@@ -261,9 +225,8 @@ export class Routing {
   }
 
   /**
-   * Infers from a queue's bindings which routing keys its messages may have. Returns one key, pattern or `{}` (any key)
-   * per binding, ignoring the default exchange and rmqctl's own `QUEUE.rmqctl` exchanges. The result may be too broad,
-   * because it does not consider the filtering by exchange-to-exchange bindings upstream.
+   * Infers the routing keys of a queue's messages from its bindings, ignoring the default and lasting exchanges. The
+   * result may be too broad, because exchange-to-exchange bindings upstream are not considered.
    */
   listBoundMessages(queue: string): Messages[] {
     if (this.#loadedExchanges) throw new NotLoaded(`not loaded: the bindings of queue '${queue}'`)
@@ -273,14 +236,12 @@ export class Routing {
     )
   }
 
-  /** Whether the exchange `source` has the same bindings, compared by reference, in this `Routing` and in `other`. */
   #hasBindingsOf(other: Routing, source: string): boolean {
     const own = this.#bySource.get(source) ?? []
     const others = other.#bySource.get(source) ?? []
     return own.length === others.length && own.every((binding, index) => binding === others[index])
   }
 
-  /** Lists the routes out of one exchange: its matching bindings, sorted by destination, and then its alternate exchange. */
   #listSteps(source: string, hop: Hop | undefined): Route[] {
     if (!hop) return []
     const steps = hop.targets
@@ -298,10 +259,7 @@ export class Routing {
     return [...steps, alternate]
   }
 
-  /**
-   * Simulates publishing `messages` to `exchange`. Returns a map from the name of each exchange that they may pass to
-   * the destinations to which it routes them. The result is cached.
-   */
+  /** Returns the hop of each exchange that the messages may pass, by exchange name. */
   #follow(exchange: string, messages: Messages): Map<string, Hop> {
     const {routingKey = null, keyPattern = null, headers = null} = messages
     const key = JSON.stringify([exchange, routingKey, keyPattern, headers && toCanonicalJson(headers)])
@@ -362,12 +320,7 @@ export class Routing {
   }
 }
 
-/**
- * Whether every message published to `exchange` is certain to reach a queue.
- *
- * @param hops the destinations of each exchange that the messages may pass, by exchange name
- * @param counts whether reaching a given queue counts as a delivery
- */
+/** Whether every message published to `exchange` is certain to reach a queue that `counts`. */
 function deliversAll(exchange: string, hops: ReadonlyMap<string, Hop>, counts: (queue: string) => boolean): boolean {
   const first = hops.get(exchange)
   // The rest of the route cannot save a message that matches no binding here.

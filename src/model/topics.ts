@@ -56,10 +56,8 @@ const skipRight: Step = [0, 1]
 const skipBoth: Step = [1, 1]
 
 /**
- * Matches two topic patterns or routing keys word by word, and returns whether the ends of both can be reached. Each pair
- * of positions is tried only once, so many `#` wildcards do not take exponential time.
- *
- * @param listSteps given the current word of each side, lists the ways to advance: on the left, on the right or on both
+ * Returns whether the steps can reach the ends of both sides. Each pair of positions is tried only once, so many `#`
+ * wildcards do not take exponential time.
  */
 function walk(left: Words, right: Words, listSteps: (left?: string, right?: string) => Step[]): boolean {
   const width = right.length + 1
@@ -74,10 +72,7 @@ function walk(left: Words, right: Words, listSteps: (left?: string, right?: stri
   return false
 }
 
-/**
- * How many leading words of a routing key or topic pattern `TopicTrie` indexes. Any further words are treated as one
- * `#` wildcard, to limit the cost of a search.
- */
+/** Any further words are treated as one `#`, to limit the cost of a search. */
 const maxIndexedWords = 8
 
 const toIndexedWords = (key: string): Words => {
@@ -98,10 +93,7 @@ export class TopicTrie<T> {
     node.#items.push(item)
   }
 
-  /**
-   * Returns the stored values whose routing key or topic pattern can match the same message as `key`. The result may include
-   * false positives, so callers must still match each one.
-   */
+  /** Returns the items whose key or pattern may match the same message as `key`, including false positives. */
   findCandidates(key: string): T[] {
     // Iterating over a Set also visits the elements added during the iteration.
     const withEmptyMatches = (nodes: Set<TopicTrie<T>>, isHash: boolean) => {

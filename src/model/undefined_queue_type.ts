@@ -8,9 +8,8 @@ export const hasUndefinedQueueType = (args: Json | undefined): boolean =>
   isObject(args) && args['x-queue-type'] === 'undefined'
 
 /**
- * Whether the default queue type of a virtual host, from the API or an export, is set to the literal string
- * `undefined`. It reads `metadata.default_queue_type`, because the top-level `default_queue_type` also shows that
- * string if no type is set. RabbitMQ 4.0 does so in `metadata` too, which can cause a false positive.
+ * Whether the default queue type of a virtual host is the literal string `undefined`. The top-level field also shows
+ * that if no type is set, so this reads `metadata`. RabbitMQ 4.0 does so there too, which can cause a false positive.
  */
 export const hasUndefinedDefaultType = ({metadata}: {metadata?: unknown}): boolean =>
   isObject(metadata) && metadata.default_queue_type === 'undefined'

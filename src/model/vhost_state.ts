@@ -34,19 +34,15 @@ export interface VhostFacts {
   /** The loaded queues, by name. The value is `undefined` for a queue that is known not to exist. */
   queues: ReadonlyMap<string, QueueRecord | undefined>
   hasAllQueues: boolean
-  /**
-   * Effective policy definitions that are already known, by queue name. For a queue without an entry, the definition is
-   * computed from the policies in `rules`.
-   */
+  /** The effective policy definitions that are already known, by queue name. Others are computed from `rules`. */
   definitions?: ReadonlyMap<string, JsonObject> | undefined
   topology?: Omit<Topology, 'policies'> | undefined
   consumers?: ReadonlyMap<string, Count> | undefined
   /** Measured message counts and sizes, by queue name. They are more recent than the counts in `queues`. */
   volumes?: ReadonlyMap<string, Volume>
   /**
-   * Whether each quorum queue, by name, had traffic while its messages were counted: `idle` (no, so the count is exact),
-   * `active` (yes, so it may be wrong), `unreadable` (the broker does not report the Raft log, which would show it) or
-   * `unchecked` (the test for traffic was skipped).
+   * Whether each quorum queue had traffic while it was counted. Only `idle` makes its count exact. `unreadable` means
+   * that the broker does not report the Raft log, and `unchecked` that the test was skipped.
    */
   activity?: ReadonlyMap<string, 'idle' | 'active' | 'unreadable' | 'unchecked'>
   /**
@@ -125,11 +121,7 @@ export class VhostState {
     return hasAllQueues || name === '' || queues.has(name) ? queues.get(name) : this.#throwNotLoaded(`queue '${name}'`)
   }
 
-  /**
-   * Returns a queue together with the policies of its virtual host.
-   *
-   * @throws NotLoaded if the queue does not exist or was not loaded
-   */
+  /** Returns a queue with the policies of its virtual host. Throws NotLoaded if it is missing or was not loaded. */
   queueState(name: string): QueueState & {queue: QueueRecord} {
     return {queue: this.findQueue(name) ?? this.#throwNotLoaded(`queue '${name}'`), rules: this.facts.rules}
   }
@@ -141,10 +133,9 @@ export class VhostState {
   }
 
   /**
-   * Returns the limits and dead-letter settings of a queue, once for each policy that may apply to it. There are several if
-   * priorities are equal or rmqctl cannot evaluate a pattern.
+   * Returns the retention settings of a queue under each policy that may apply to it.
    *
-   * @throws ToolError (65) if too many policy patterns cannot be evaluated; see `resolvePossiblePolicies`
+   * @throws ToolError (65) if too many policy patterns cannot be evaluated
    */
   possibleRetentions(name: string): Retention[] {
     return getOrCompute(this.#retentions, name, () => {
@@ -155,10 +146,7 @@ export class VhostState {
     })
   }
 
-  /**
-   * Returns the retention settings of a queue. If several policies may apply, as with equal priorities, it uses the first;
-   * to decide whether messages may be lost, use `possibleRetentions` instead.
-   */
+  /** Returns the first of `possibleRetentions`. To decide whether messages may be lost, use all of them. */
   retention(name: string): Retention {
     return this.possibleRetentions(name)[0] as Retention
   }
@@ -198,10 +186,7 @@ export class VhostState {
     return this.facts.volumes?.get(name)?.messages ?? countOf(this.queueState(name).queue)
   }
 
-  /**
-   * Returns the last known message count of a queue, for a report of possible message loss. A count of 0 that may be stale
-   * is returned as `'unknown'`.
-   */
+  /** Returns the last known message count for the report of a risk. A count of 0 that may be stale is `'unknown'`. */
   backlog(name: string): Count {
     return this.lastCount(name) || (this.isEmpty(name) ? 0 : 'unknown')
   }

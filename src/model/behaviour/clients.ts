@@ -19,24 +19,17 @@ export interface QueueActivity {
   pollingClients: ClientApplication[]
   /** The exchanges that route to the queue by a hash of the message. */
   hashExchanges: string[]
-  /**
-   * Whether the queue has the bindings of a Celery task queue, whose workers use global QoS unless they expect quorum
-   * queues.
-   */
+  /** Whether it is bound like a Celery task queue, whose workers use global QoS unless they expect quorum queues. */
   isCeleryQueue?: boolean
 }
 
 /** The facts that decide whether clients can still redeclare a queue after it is replaced or migrated. */
 export interface DeclarationRules {
-  /**
-   * The queue type that the broker adds to a declaration without `x-queue-type`, before and after the queue is replaced
-   * or migrated.
-   */
+  /** The type that the broker adds to a declaration without `x-queue-type`. */
   defaultType: {before: string | undefined; after: string | undefined}
   /**
-   * Whether the broker that will host the new queue sets
-   * `quorum_queue.property_equivalence.relaxed_checks_on_redeclaration`, which lets clients redeclare a quorum queue as
-   * classic.
+   * Whether the new queue's broker sets `quorum_queue.property_equivalence.relaxed_checks_on_redeclaration`, which lets
+   * clients redeclare a quorum queue as classic.
    */
   hasRelaxedChecks: boolean
   /**
@@ -46,7 +39,7 @@ export interface DeclarationRules {
   vhostClients: readonly ClientApplication[] | 'unknown'
 }
 
-/** Returns a copy of `DeclarationRules` in which the default queue type of the virtual host changes to `after`. */
+/** Returns a copy of `rules` in which the default queue type changes to `after`. */
 export const withDefaultType = (rules: DeclarationRules, after: string | undefined): DeclarationRules => ({
   ...rules,
   defaultType: {...rules.defaultType, after},
@@ -64,10 +57,7 @@ export function resolveDefaultType(reported: Json | undefined, version: string):
   return supports(version, 'implicitQueueType') ? 'classic' : undefined
 }
 
-/**
- * Lists the consumer features that stop working when a classic queue changes type: global QoS, exclusive consumers, and
- * `basic.get` with a single active consumer.
- */
+/** Lists the consumer features that stop working when a classic queue changes type. */
 export function compareConsumers(
   before: QueueState,
   {queue, rules}: QueueState,
@@ -98,9 +88,8 @@ export function compareConsumers(
 }
 
 /**
- * Reports that Celery workers, which need global QoS, would break if a classic queue gets a type that rejects it. This
- * covers a queue that has Celery's bindings but no clients: workers are usually stopped before a conversion, so
- * `compareConsumers` does not see them.
+ * Reports that Celery workers, which need global QoS, would break on a queue that has no clients now. They are usually
+ * stopped before a conversion, so `compareConsumers` does not see them.
  */
 export function compareStoppedConsumers(
   before: QueueState,
@@ -144,12 +133,7 @@ export function compareDeclarations(
   return rejections.map(([how, isLikely]) => describeRejection(how, isLikely ? declaringClients : []))
 }
 
-/**
- * Creates the behaviour change that reports that some queue declarations will fail with 406 PRECONDITION_FAILED.
- *
- * @param how which declarations fail, such as `with x-max-priority`
- * @param clients the applications that are likely to send such a declaration
- */
+/** Reports that the declarations described by `how`, such as `with x-max-priority`, fail with 406 for `clients`. */
 export function describeRejection(how: string, clients: DeclarationRules['vhostClients']): BehaviourChange {
   const message = `declarations ${how} fail with 406`
   if (clients !== 'unknown' && clients.length === 0) return {feature: 'declaration', impact: 'notice', message}
@@ -157,10 +141,7 @@ export function describeRejection(how: string, clients: DeclarationRules['vhostC
   return {feature: 'declaration', impact: 'clients', message: `${message}, which may affect ${affected}`}
 }
 
-/**
- * Whether the default queue type of the virtual host applies to a queue. Transient, auto-delete and exclusive queues are
- * always classic.
- */
+/** Whether the default queue type applies. Transient, auto-delete and exclusive queues are always classic. */
 export const followsDefaultType = (queue: QueueDefinition & {exclusive?: boolean}): boolean =>
   queue.durable && !queue.auto_delete && !queue.exclusive
 

@@ -35,9 +35,8 @@ export const compareBehaviour = (
 ]
 
 /**
- * Predicts how a queue behaves differently once it is replaced, and which settings then apply to it. Changes that the
- * user has asked for, such as a new `max-length`, are omitted or downgraded to notices. Thus only side effects can
- * require `--ignore-clients`.
+ * Predicts how a replaced queue behaves differently, and its settings. Changes that the user has asked for are omitted
+ * or downgraded to notices, so that only side effects can require `--ignore-clients`.
  */
 export function predictBehaviour(...args: Parameters<typeof compareBehaviour>) {
   const [before, after] = args
@@ -51,10 +50,8 @@ export function predictBehaviour(...args: Parameters<typeof compareBehaviour>) {
 }
 
 /**
- * Lists the features (`BehaviourChange.feature`) whose changes count as intended by the user when a queue is replaced:
- * - each changed setting, unless the change is a side effect of a new queue type
- * - `declaration`, if the queue type stays the same
- * - always `delivery-limit`, because any queue created from the user's definitions would get the same limit
+ * Lists the features whose changes count as intended. `delivery-limit` always does, because any queue created from the
+ * user's definitions would get the same limit.
  */
 function listRequestedFeatures(before: QueueState, after: QueueState): string[] {
   const withOldType = {...after, queue: {...after.queue, type: before.queue.type}}
@@ -64,10 +61,7 @@ function listRequestedFeatures(before: QueueState, after: QueueState): string[] 
   return [...declarations, 'delivery-limit', ...changedSettings.filter((feature) => !sideEffects.includes(feature))]
 }
 
-/**
- * Lists the changes in the effective settings of a queue. If several policies may apply, as with equal priorities, a
- * difference under any of them counts.
- */
+/** Lists the changes in the effective settings of a queue, under any of the policies that may apply. */
 export function compareSettings(before: QueueState, after: QueueState): BehaviourChange[] {
   const changes = listPossibleSettings(before).flatMap((from) =>
     listPossibleSettings(after).flatMap((to) =>
@@ -106,10 +100,7 @@ function describePriorities({queue, rules: {version}}: QueueState): string {
     : 'quorum queues have two priorities, normal (0 to 4) and high (5 and above)'
 }
 
-/**
- * The settings for which rmqctl knows the effect of changing the queue type. Each either works in both classic and
- * quorum queues, or is reported by `compareSettings` when it stops working. `listUnknownSettings` warns of the others.
- */
+/** Each of these works in both classic and quorum queues, or is reported by `compareSettings` when it stops working. */
 const knownSettings = new Set<string>([
   ...retentionLimits,
   ...['overflow', 'dead-letter-exchange', 'dead-letter-routing-key', 'dead-letter-strategy', 'max-priority'],
@@ -136,7 +127,6 @@ function compareTypes(before: QueueState, after: QueueState): BehaviourChange[] 
   return isTypeChanged ? [...changes, ...listUnknownSettings(from, to, after.queue.type)] : changes
 }
 
-/** Lists the settings that a queue keeps, but that are not known to work with its new type. */
 const listUnknownSettings = (from: EffectiveSettings, to: EffectiveSettings, type: string): BehaviourChange[] =>
   Object.keys(from)
     .filter((name) => name in to && !knownSettings.has(name))
@@ -148,10 +138,7 @@ const requeuesAtBack = ({queue, rules}: QueueState, settings: EffectiveSettings)
 const hasConsumerTimeout = ({queue, rules}: QueueState): boolean =>
   queue.type === 'quorum' || supports(rules.version, 'classicConsumerTimeout')
 
-/**
- * Lists the side effects of moving messages and bindings to a new queue, even one with the same settings: message TTLs
- * start again, and hash exchanges map routing keys to different queues.
- */
+/** Lists the side effects of moving messages and bindings to a new queue, even one with the same settings. */
 function listMoveEffects(before: QueueState, {messages, clients, hashExchanges}: QueueActivity): BehaviourChange[] {
   const [settings = {}] = listPossibleSettings(before)
   const changes = hashExchanges.map(

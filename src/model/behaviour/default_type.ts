@@ -8,11 +8,8 @@ const changesDefaultType = ({before = 'classic', after = 'classic'}: Declaration
   before !== after
 
 /**
- * Lists how a new default queue type affects the queues that clients declare later. Empty if the default is unchanged.
- *
- * It also warns if an application seems to use temporary delay queues (`listSignsOfDelayQueues`), which work only as
- * classic queues. It does so even if no client is connected, because some applications, such as those in PHP, connect
- * only while they serve a request.
+ * Lists how a new default queue type affects the queues that clients declare later. It warns of temporary delay queues
+ * even if no client is connected, because some applications, such as those in PHP, connect only to serve a request.
  *
  * @param state the virtual host that the clients use now, with all queues and routes
  */
@@ -32,9 +29,8 @@ export function compareFutureQueues(state: VhostState, {defaultType}: Declaratio
 }
 
 /**
- * Names the queues and exchanges which suggest that an application uses temporary delay queues, as Symfony Messenger does.
- * Such a queue expires unless the application redeclares it before each message, so it may not exist at the moment. An
- * unbound direct exchange with a name such as `delays` therefore counts too.
+ * A temporary delay queue, as Symfony Messenger has, expires unless it is redeclared before each message, so it may not
+ * exist at the moment. An unbound direct exchange with a name such as `delays` therefore counts too.
  */
 function listSignsOfDelayQueues({queues, topology}: VhostState): string[] {
   const boundExchanges = new Set(topology.bindings.map(({source}) => source))
@@ -53,10 +49,8 @@ const isTemporaryDelayQueue = (queue: QueueDefinition): boolean =>
   ['x-expires', 'x-message-ttl', 'x-dead-letter-exchange'].every((name) => name in queue.arguments)
 
 /**
- * Reports the existing queues that clients can no longer declare without `x-queue-type` once the default queue type changes.
- * The broker adds the new default before it compares the types, and answers 406 (seen on 3.13.7, 4.2.5 and 4.3.6).
- *
- * @param keptQueues the application queues whose type does not change
+ * Reports the queues that keep their type, but can no longer be declared without `x-queue-type`. The broker adds the
+ * new default before it compares the types, and answers 406 (seen on 3.13.7, 4.2.5 and 4.3.6).
  */
 export function compareKeptQueues(keptQueues: readonly QueueDefinition[], rules: DeclarationRules): BehaviourChange[] {
   const {before = 'classic', after} = rules.defaultType

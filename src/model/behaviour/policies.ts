@@ -31,23 +31,16 @@ export interface TargetVhost {
   vhost: string
   /** The current or planned policies of the virtual host that will contain the converted or migrated queues. */
   rules: PolicyRules
-  /**
-   * The queues that the virtual host already has, with their types before any conversion. `derivePreservingPolicies`
-   * adds no policy that would apply to one of them as it is now.
-   */
+  /** The queues that already exist, with their types before any conversion. No added policy may apply to them. */
   existingQueues: readonly QueueDefinition[]
   /** Whether the new policies should also cover queues that are declared later, as when a whole virtual host is converted. */
   includesFutureQueues: boolean
 }
 
 /**
- * Returns the policies to add so that queues keep their settings after a conversion to another type or a migration to
- * another RabbitMQ version. They are needed because a queue ignores a whole policy if its type does not support one of
- * the keys, and gets the next matching policy instead.
- *
- * It first makes adapted copies of the old policies, with the same patterns. Queues whose settings would still change
- * then get a policy that matches their exact names. Neither kind is added if it would apply to one of
- * `target.existingQueues`. `compareSettings` reports the settings that no policy can preserve.
+ * Returns the policies to add so that queues keep their settings after a conversion or migration: adapted copies of the
+ * old policies, and then policies with exact queue names. They are needed because a queue ignores a whole policy if its
+ * type does not support one of the keys. `compareSettings` reports the settings that no policy can preserve.
  */
 export function derivePreservingPolicies(transitions: readonly QueueTransition[], target: TargetVhost): NamedPolicy[] {
   let {rules} = target
@@ -78,14 +71,10 @@ export function describePreservingPolicies(policies: readonly NamedPolicy[]): st
   return [`the queues keep their settings through ${names}; add the new policies to your definitions files`]
 }
 
-/**
- * A queue that is converted to another type or migrated to another RabbitMQ version, and the policy definition that it
- * needs to keep its settings.
- */
 interface Goal extends QueueTransition {
-  /** The policy that applies to the queue before its conversion or migration. */
+  /** The policy that applied to the queue before. */
   source: NamedPolicy | undefined
-  /** The policy definition under which the queue keeps as many of its settings as possible after its conversion or migration. */
+  /** The policy definition under which the queue keeps as many of its settings as possible. */
   definition: JsonObject
 }
 
@@ -110,20 +99,13 @@ const addPolicies = (rules: PolicyRules, policies: readonly NamedPolicy[]): Poli
 
 const priorityOf = (policy: NamedPolicy): number => Number(policy.priority)
 
-/**
- * Whether a queue passes from a `classic_queues` policy to a user-written `quorum_queues` policy with the same pattern. The
- * user has then chosen the settings of the quorum queue, so rmqctl adds no policy to preserve the old settings.
- */
+/** A user-written `quorum_queues` policy with the same pattern means that the user has chosen the new settings. */
 function hasPolicyPerType({source, after}: Goal, rules: PolicyRules): boolean {
   const next = resolveFor(after, rules).policy
   const isPair = source?.['apply-to'] === 'classic_queues' && next?.['apply-to'] === 'quorum_queues'
   return isPair && source.pattern === next.pattern && !next.name.startsWith(`${source.name}-quorum`)
 }
 
-/**
- * Whether the policies in `rules` already give a converted or migrated queue its desired settings (`definition`). If
- * several policies may apply, as with equal priorities, each of them must give those settings.
- */
 function isMet({after: queue, definition}: Goal, rules: PolicyRules): boolean {
   return listPossiblePolicies({queue, rules}).every((actual) => {
     const desired = mergeDefinitions(definition, actual.operatorPolicy?.definition ?? {})
@@ -133,13 +115,9 @@ function isMet({after: queue, definition}: Goal, rules: PolicyRules): boolean {
 }
 
 /**
- * Copies the policies of the old queue type and adapts them to the new type, so that converted queues keep their
- * settings. The copies keep the priority order of the originals. The order is kept even for policies that match no
- * queue yet, since they may match one that is declared later.
- *
- * @param goals the queues to convert, which all have the same old and new type
- * @returns the copies; an empty array if any of them has at least the priority of a policy that applies only to the new
- *   type, and so might override it
+ * Adapts copies of the policies to the new type of `goals`, which all have the same old and new type. The priority
+ * order is kept even for policies that match no queue yet, since they may match a later one. Returns none if a copy
+ * might override a policy that applies only to the new type.
  */
 function copyPolicies(goals: Goals, target: TargetVhost): NamedPolicy[] {
   const [{before, after}] = goals
@@ -152,10 +130,6 @@ function copyPolicies(goals: Goals, target: TargetVhost): NamedPolicy[] {
   const applicable = target.rules.policies.filter(appliesTo(after.type, target.rules))
   const copies: {source: NamedPolicy; copy: NamedPolicy}[] = []
   let {rules} = target
-  /**
-   * Adapts the policy `source` to the new queue type. The copy is added to `copies` and `rules` if a queue needs it to keep
-   * its settings, or if `isRequired` is set.
-   */
   const considerCopy = (source: NamedPolicy, priority: number, isRequired: boolean) => {
     const draft = {...source, priority, definition: copyDefinition(source, goals[0], version)}
     const copy = completePolicy(draft, after.type, {...target, rules})
@@ -197,10 +171,7 @@ function copyPolicies(goals: Goals, target: TargetVhost): NamedPolicy[] {
   return overridesOthers ? [] : copies.map(({copy}) => copy)
 }
 
-/**
- * Returns the definition for a copy of the policy `source` that preserves its effect after a change of queue type or
- * RabbitMQ version. Queue arguments and operator policies are ignored, because many queues share the copy.
- */
+/** Queue arguments and operator policies are ignored, because many queues share the copy. */
 function copyDefinition(source: NamedPolicy, {before, after}: Goal, version: string): JsonObject {
   const govern = (queue: QueueDefinition, policy: NamedPolicy | undefined) => ({
     queue: {...queue, arguments: {}},
@@ -216,9 +187,7 @@ function copyDefinition(source: NamedPolicy, {before, after}: Goal, version: str
 const maxNamesPerPattern = 100
 
 /**
- * Returns a policy that preserves the settings of the queues in `goals`, and matches only their exact names. Its priority
- * is as low as possible, so that users can easily override it: one above the highest policy that the queues would otherwise
- * get, or -1 if there is none.
+ * Returns a policy for the exact names in `goals`, with the lowest priority that works, so that users can override it.
  */
 function nameQueues(goals: Goals, target: TargetVhost): NamedPolicy {
   const [{source, after, definition}] = goals
@@ -232,19 +201,12 @@ function nameQueues(goals: Goals, target: TargetVhost): NamedPolicy {
   return completePolicy(draft, after.type, target)
 }
 
-/**
- * For each queue type, a policy definition that has no effect, whatever the queue's arguments. It stands in for an
- * empty definition, which the broker rejects.
- */
+/** These have no effect, whatever the arguments, and stand in for an empty definition, which the broker rejects. */
 const neutralDefinitions: Readonly<Record<string, JsonObject>> = {
   classic: {overflow: 'drop-head'},
   quorum: {'max-in-memory-length': 0},
 }
 
-/**
- * Completes a draft policy for one queue type. It appends the type to the name, so that `ha` becomes `ha-quorum`, or
- * `ha-quorum-2` if that is taken. `apply-to` is limited to the type if the RabbitMQ version allows it.
- */
 function completePolicy(
   {name: baseName, pattern, priority, definition}: Omit<NamedPolicy, 'vhost' | 'apply-to'>,
   type: string,
@@ -263,25 +225,16 @@ function completePolicy(
   }
 }
 
-/** A queue with the policies that are in effect for it. */
 interface GovernedQueue {
   queue: QueueDefinition
   effective: EffectivePolicy
   version: string
 }
 
-/**
- * The settings that `buildPreservingDefinition` writes into a policy if a conversion or migration would change their value,
- * even if the old value came from an argument, an operator policy or a default.
- */
+/** These go into the policy if they would change, even if they came from an argument, operator policy or default. */
 const correctableSettings = [...backlogLimits, 'delivery-limit', 'overflow']
 
-/**
- * Builds the policy definition under which a converted or migrated queue keeps as many of its settings as possible. The
- * definition may be empty.
- *
- * @param after the new queue, with the policies that it would otherwise get
- */
+/** @param after the new queue, with the policies that it would otherwise get */
 function buildPreservingDefinition(before: GovernedQueue, after: GovernedQueue): JsonObject {
   const {queue, version} = after
   const isSupported = (key: string, type: string) =>

@@ -9,10 +9,7 @@ export type QueueDefinition = Pick<Queue, 'name' | 'type' | 'durable' | 'auto_de
 
 /** A queue with the policies and the RabbitMQ version that determine its behaviour. */
 export interface QueueState {
-  /**
-   * The queue. `policy` is the policy that the broker reports, or `null` for none. If it is absent, the policy is
-   * computed from `rules`.
-   */
+  /** `policy` is the one that the broker reports, or `null` for none. If absent, it is computed from `rules`. */
   queue: QueueDefinition & Pick<Queue, 'policy'>
   rules: PolicyRules
 }
@@ -36,10 +33,8 @@ const invisibleSettings = [
 ]
 
 /**
- * Computes the effective settings of a queue from its arguments and policies, by the rules of its queue type on RabbitMQ
- * `version`.
+ * Computes the effective settings of a queue from its arguments and the merged `definition` of its policies.
  *
- * @param definition the merged definition of its policy and operator policy
  * @see https://www.rabbitmq.com/docs/policies#operator-policies
  */
 export function resolveQueueSettings(
@@ -71,9 +66,8 @@ export function resolveQueueSettings(
 }
 
 /**
- * Lists the policies that may be in effect for a queue. There can be several if policies of equal priority match it, or
- * if a pattern cannot be evaluated. If `rules` has the policy that the broker reports, only the operator policy can
- * vary.
+ * Lists the policies that may be in effect for a queue. If `rules` has the policy that the broker reports, only the
+ * operator policy can vary.
  */
 export function listPossiblePolicies({queue, rules}: QueueState): EffectivePolicy[] {
   const candidates = resolvePossiblePolicies({queue: queue.name, type: queue.type}, rules)

@@ -12,15 +12,9 @@ export interface Incoming extends Volume {
   routingKey?: string | undefined
   /** What becomes of a message that the queue rejects. By default, its sender keeps it. */
   ifRejected?: 'dropped' | 'retried' | undefined
-  /**
-   * Whether exceeding the receiving queue's length limit is a risk even if a dead-letter queue would keep the excess
-   * messages. Default: false.
-   */
+  /** Whether exceeding the length limit is a risk even if a dead-letter queue would keep the excess. */
   mustFit?: boolean
-  /**
-   * The number and size of the messages that the same command sends to other queues. They count because those queues may
-   * overflow into the same dead-letter queues as the receiving queue. Default: unknown.
-   */
+  /** What the command sends to other queues, which may overflow into the same dead-letter queues. Default: unknown. */
   elsewhere?: Volume
 }
 
@@ -33,19 +27,13 @@ interface Path {
   budget: {queues: number}
   /** An upper bound on the messages and bytes that the last queue in `queues` may dead-letter. */
   volume: Volume
-  /**
-   * The number and size of the dead letters that the search has so far predicted for each queue, by name. If several
-   * dead-letter chains lead to a queue, their amounts are added up.
-   */
+  /** The dead letters predicted so far for each queue, summed over all chains that lead to it. */
   received: Map<string, Volume>
 }
 
 const maxExaminedQueues = 50
 
-/**
- * Creates the initial state of a search that follows dead letters from the queue `name` to other queues. The number and
- * size of the dead letters start as unknown.
- */
+/** Starts a search that follows an unknown volume of dead letters from the queue `name`. */
 export const startPath = (name: string): Path => ({
   queues: [name],
   budget: {queues: maxExaminedQueues},
@@ -55,11 +43,7 @@ export const startPath = (name: string): Path => ({
 
 const mayForward = (state: VhostState, name: string) => state.possibleRetentions(name).some((each) => each.mayDiscard)
 
-/**
- * Deducts the queues in `targets` from `budget.queues`, which limits how many queues a search along dead-letter routes
- * may examine. Only queues that may drop or dead-letter messages in turn are counted. Call it before examining them, so
- * that an oversized search ends early.
- */
+/** Call this before examining `targets`, so that an oversized search ends early. */
 function chargeBudget(state: VhostState, targets: readonly string[], {queues, budget}: Path): void {
   budget.queues -= targets.filter(
     (name) => !queues.includes(name) && state.isLongLived(name) && mayForward(state, name),
@@ -109,10 +93,7 @@ function findArrivalHazards(state: VhostState, name: string, incoming: Incoming,
   return isPredictable ? hazards : hazards.map((hazard) => ({...hazard, messages: 'unknown'}))
 }
 
-/**
- * Returns a possible loss for each of `max-length` and `max-length-bytes` that a queue may exceed if it holds `messages`
- * and `bytes`. The queue's `overflow` setting is not considered.
- */
+/** Returns a hazard for each length limit that a volume may exceed, whatever the `overflow` setting. */
 export function findOverflows(retention: Retention, {messages, bytes}: Volume): Hazard[] {
   const mayExceed = (count: Count, limit: number) => (count === 'unknown' ? Number.isFinite(limit) : count > limit)
   const [maxLength, maxBytes] = [retention.limit('max-length'), retention.limit('max-length-bytes')]
@@ -147,12 +128,9 @@ export const withNextMessage = ({messages, bytes}: Volume): Volume => ({
 })
 
 /**
- * Whether one more message of average size fits under the length limits of the queue `name`, judging by its last known
- * length. False if a limit applies to a count or size that is unknown.
+ * Whether one more message of average size is known to fit, judging by the last known length of the queue.
  *
- * @param state the state from which the limits are read
- * @param counted the state from which the queue's length is read. Pass it to test the current length against the limits
- *   that will apply after a change.
+ * @param counted the state with the queue's length, if `state` has the limits after a change
  */
 export function hasRoom(state: VhostState, name: string, counted = state): boolean {
   const messages = counted.lastCount(name)
@@ -192,30 +170,20 @@ function findRejections(
   return targets.some(isFlooded) ? [...hazards, {cause: 'flooding'}] : hazards
 }
 
-/**
- * Whether a hazard means that incoming messages push older ones out of a full queue. That is a loss even if the incoming
- * messages are kept elsewhere.
- */
+/** Whether incoming messages push older ones out, which is a loss even if the incoming ones are kept elsewhere. */
 export const displacesOthers = ({cause, displaced = []}: Hazard): boolean =>
   displaced.length > 0 || cause.startsWith('max-length') || cause === 'flooding'
 
-/**
- * Lists the queues that may drop older messages when new ones arrive in the queue `target`. They can be `target` itself and
- * its dead-letter queues.
- *
- * @param hazards the possible losses that the arrival in `target` causes
- */
+/** Lists the queues that may drop older messages, given the `hazards` of an arrival in `target`. */
 export const listDisplaced = (target: string, hazards: readonly Hazard[]): string[] =>
   hazards
     .filter(displacesOthers)
     .flatMap(({cause, displaced = []}) => (cause === 'message-ttl' ? displaced : [target, ...displaced]))
 
 /**
- * Checks whether dead-lettering saves the messages that the queue `name` would lose through `hazard`, such as a TTL. If
- * their number (`path.volume`) is unknown, any dead-letter queue with a length limit may overflow.
+ * Returns what remains of `hazard` after dead-lettering; nothing if a dead-letter queue is certain to keep the messages
+ * without dropping others. If `path.volume` is unknown, any dead-letter queue with a length limit may overflow.
  *
- * @returns the possible losses that remain; none if a dead-letter queue is certain to keep the messages without
- *   dropping others
  * @see https://www.rabbitmq.com/docs/dlx
  */
 export function followDeadLetters(
@@ -247,12 +215,7 @@ export function followDeadLetters(
   return [{...uncertain, displaced: [...new Set(displaced)], delayMs: (hazard.delayMs ?? 0) + safeMs}]
 }
 
-/**
- * Returns how long dead letters are certain to survive in at least one of their dead-letter queues. The result is 0 if
- * some may reach no queue, and `Infinity` if none is ever lost.
- *
- * @param reaches takes a filter for queue names, and tells how certain the dead letters are to reach a matching queue
- */
+/** Returns how long dead letters are certain to survive in at least one queue; 0 if some may reach none. */
 function findKeptMs(
   hazardsByTarget: ReadonlyMap<string, Hazard[]>,
   reaches: (isSelected: (queue: string) => boolean) => Certainty,
@@ -262,16 +225,11 @@ function findKeptMs(
   return Math.max(0, ...[...new Set(keptMs.values())].filter(isKeptFor))
 }
 
-/**
- * Returns the time until arriving dead letters may first make a full queue drop older messages; `Infinity` if they never
- * do.
- *
- * @param hazardsByTarget the possible losses in each dead-letter queue, by queue name
- */
+/** Returns the time until dead letters may first displace older messages; `Infinity` if they never do. */
 const findDisplacementMs = (hazardsByTarget: ReadonlyMap<string, Hazard[]>): number =>
   findEarliestMs([...hazardsByTarget.values()].flat().filter(displacesOthers))
 
-/** Returns the time until the earliest of the possible message losses (`hazards`) occurs; `Infinity` if the list is empty. */
+/** Returns the time until the earliest of the hazards occurs; `Infinity` if there is none. */
 export const findEarliestMs = (hazards: readonly Hazard[]): number =>
   Math.min(...new Set(hazards.map(({delayMs = 0}) => delayMs)))
 

@@ -17,10 +17,7 @@ import {
 import {type Hazard, type Risk, toQueueRisks} from './risk.js'
 import {findDisplacement, findLostRoute} from './routes.js'
 
-/**
- * A queue before and after a change. `from` and `to` are its old and new retention settings; if several policies may apply,
- * each pair of settings has its own `Transition`.
- */
+/** A queue before and after a change. If several policies may apply, each pair of settings has its own. */
 interface Transition {
   name: string
   before: VhostState
@@ -32,11 +29,9 @@ interface Transition {
 }
 
 /**
- * Finds the risks of message loss that a change causes for the queue `name`, by deleting it or by altering its settings
- * or its dead-letter route. If several policies may apply, the worst case is assumed.
+ * Finds the risks from deleting a queue, or changing its settings or its dead-letter route, under the worst policy.
  *
- * @param before the current state of the virtual host, which must include the queue. If the queue has or gets a
- *   dead-letter exchange, all routes must be loaded too.
+ * @param before must include the queue and, if it has or gets a dead-letter exchange, all routes
  * @param after a result of `before.withChanges`, or a virtual host of another cluster
  */
 export function findChangeRisks(before: VhostState, after: VhostState, name: string): Risk[] {
@@ -71,11 +66,7 @@ export function deadLettersExcess(before: VhostState, after: VhostState, name: s
   )
 }
 
-/**
- * Returns the possible message loss from deleting a queue. The result is empty only if the queue is proven to have no
- * messages and no consumers. A message count of 0 is not enough if it may be stale. Consumers matter because a queue
- * that is in use may receive a message at any moment.
- */
+/** Only a queue proven empty and without consumers is safe to delete: one in use may get a message at any moment. */
 function findDeletionHazards(state: VhostState, name: string): Hazard[] {
   const {queue} = state.queueState(name)
   const activity = state.facts.activity?.get(name)
@@ -105,10 +96,7 @@ function listRetentionPairs(before: VhostState, after: VhostState, name: string,
   return current.flatMap((from) => next.map((to) => [from, to] as const))
 }
 
-/**
- * Serialises the definitions of the policies that may apply to a queue, so that two states can be compared. If several
- * policies may apply, their patterns are included, because a changed pattern may put another of them into effect.
- */
+/** If several policies may apply, patterns are included, because a changed one may put another policy into effect. */
 function serializePolicies(state: VhostState, name: string): string {
   const {queue, rules} = state.queueState(name)
   return toCanonicalJson(
@@ -143,11 +131,7 @@ function findLengthHazards(transition: Transition): Hazard[] {
   })
 }
 
-/**
- * Finds the possible message loss when a queue holds more messages than its new length limit allows. The queue drops or
- * dead-letters the excess immediately. That is safe only if the messages are certain to reach dead-letter queues that
- * have no limits and are not being changed.
- */
+/** The excess is safe only if it is certain to reach dead-letter queues that have no limits and are not changing. */
 function followExcess(transition: Transition, hazard: Hazard): Hazard[] {
   const {name, after, to} = transition
   const remaining = followDeadLetters(after, name, to, hazard)
@@ -191,11 +175,8 @@ function findDeadLetterChanges(transition: Transition): Hazard[] {
 }
 
 /**
- * Finds how a change may lose the dead letters that a queue has been unable to deliver. With at-least-once
- * dead-lettering, the queue keeps them, hidden from consumers, until a dead-letter queue accepts them. They are at risk
- * in two cases:
- * - The queue is replaced or migrated. Shovels cannot move such messages.
- * - The queue gets a new dead-letter queue, whose TTL may expire them.
+ * With at-least-once dead-lettering, a queue holds its undelivered dead letters. Shovels cannot move them, and the TTL
+ * of a new dead-letter queue may expire them.
  */
 function findHeldHazards(transition: Transition): Hazard[] {
   const {name, before, after, from, to, isMoved} = transition
@@ -241,11 +222,7 @@ function findNewTargetHazards(transition: Transition): Hazard[] {
   return displacement ? [{...displacement, cause: 'dead-letter-route', fields, detail}] : []
 }
 
-/**
- * Finds the ways in which the queue `name` may lose dead letters because a full dead-letter queue rejects them. Returns
- * one hazard for each dead-letter queue that stays on the route and, with the change, starts to reject publishes or
- * rejects them sooner.
- */
+/** Returns a hazard for each remaining dead-letter queue that starts to reject publishes, or rejects them sooner. */
 function findRejectingTargets({name, before, after, from, to}: Transition): Hazard[] {
   if (to.deadLettersAtLeastOnce || !after.hasRejectingQueues) return []
   const oldTargets = new Set(listTargets(before, name, from))
@@ -263,10 +240,7 @@ function findRejectingTargets({name, before, after, from, to}: Transition): Haza
   })
 }
 
-/**
- * Whether a queue's dead letters pass the same exchanges and bindings to the same queues before and after a change. This
- * quick test lets callers skip simulating the routing, which takes seconds for thousands of queues.
- */
+/** This quick test for an unchanged route saves simulating the routing, which takes seconds for thousands of queues. */
 const keepsRoute = ({name, before, after, from, to, isMoved}: Transition): boolean =>
   !isMoved &&
   from.deadLetterExchange === to.deadLetterExchange &&
@@ -274,10 +248,6 @@ const keepsRoute = ({name, before, after, from, to, isMoved}: Transition): boole
   after.hasRoutesOf(before, String(to.deadLetterExchange)) &&
   JSON.stringify(before.routing.listBoundMessages(name)) === JSON.stringify(after.routing.listBoundMessages(name))
 
-/**
- * Whether a queue has the same dead-letter queues before and after a change, and none of them has a limit at which it could
- * reject, drop or dead-letter messages in turn.
- */
 function hasStableTargets(transition: Transition): boolean {
   const {name, before, after, to} = transition
   const isUnlimited = (target: string) =>
@@ -290,9 +260,8 @@ function hasStableTargets(transition: Transition): boolean {
 const describeLostTarget = (target: string | undefined) => target && `loses its dead-letter route to '${target}'`
 
 /**
- * Returns additional risks for chains of delay queues, which have a TTL and a dead-letter exchange. For example, if A
- * dead-letters to B, and `risks` says that the dead letters of B will be lost, the messages that now wait in A are at risk
- * too.
+ * Extends `risks` along chains of delay queues: if the dead letters of B will be lost, and A dead-letters to B, the
+ * messages that now wait in A are at risk too.
  */
 export function findDelayedRisks(before: VhostState, after: VhostState, risks: readonly Risk[]): Risk[] {
   const isBroken = ({cause}: Risk) => cause === 'dead-letter-route' || cause === 'dead-letter-exchange'

@@ -14,7 +14,6 @@ import {describeRisk, type Risk} from './risk.js'
  */
 export type Operation = 'move' | 'restore' | 'requeue' | 'hold' | 'update' | 'replace' | 'convert' | 'migrate'
 
-/** Facts about a queue that help to decide whether a risk of message loss is accepted without `--allow-data-loss`. */
 interface Circumstances {
   /** Whether the queue is known to have no messages. */
   isEmpty?: boolean
@@ -30,9 +29,8 @@ const hourMs = 3_600_000
 const weekMs = 7 * 24 * hourMs
 
 /**
- * Waives `--allow-data-loss` for messages that expire only after a week or more, which counts as routine clean-up.
- * There is one exception: the operation itself changes the setting that causes the loss, and the messages are dropped
- * instead of dead-lettered.
+ * Expiry after a week or more counts as routine clean-up, unless the operation itself changes the setting and the
+ * messages are not dead-lettered.
  */
 const longTimeLimit: Exemption = ({delayMs = 0, fields, isDeadLettered}) =>
   delayMs >= weekMs && (fields.length === 0 || isDeadLettered)
@@ -44,24 +42,14 @@ const hasCause =
 
 const unreachedLimit: Exemption = ({isBelowLimit}) => isBelowLimit
 
-/**
- * Waives `--allow-data-loss` for a `message-ttl` from a policy that the plan sets, because it applies only to future
- * messages.
- */
+/** A `message-ttl` from a policy that the plan sets applies only to future messages. */
 const explicitTtl: Exemption = ({cause}, {isTtlExplicit}) => cause === 'message-ttl' && isTtlExplicit
 
-/**
- * Waives `--allow-data-loss` for the `message-ttl` of the temporary queue in which messages wait, usually for minutes,
- * during a replacement or a move. The TTL must be at least an hour, and no shorter than that of the queue they came
- * from.
- */
+/** Messages usually wait in a temporary queue only for minutes. */
 const unchangedTtl: Exemption = ({cause, delayMs = 0}, {previousTtlMs = weekMs}) =>
   cause === 'message-ttl' && delayMs >= Math.max(hourMs, previousTtlMs)
 
-/**
- * Waives `--allow-data-loss` for a `message-ttl` of an hour or more, if the expired messages are known to push no others
- * out of a dead-letter queue.
- */
+/** Exempts a TTL of an hour or more, if the expired messages are known to displace no others. */
 const slowExpiry: Exemption = ({cause, delayMs = 0, isDeadLettered, displaced}) =>
   cause === 'message-ttl' && delayMs >= hourMs && (displaced ? displaced.length === 0 : !isDeadLettered)
 
@@ -73,19 +61,14 @@ const backlogCauses: Risk['cause'][] = [
 ]
 
 /**
- * Waives `--allow-data-loss` for a change to the `message-ttl` or the dead-lettering of an empty queue, since it
- * affects only future messages, as the user intends. A queue that holds at-least-once dead letters does not count as
- * empty.
+ * These changes to an empty queue affect only future messages, as the user intends. A queue that holds at-least-once
+ * dead letters does not count as empty.
  */
 const emptyQueue: Exemption = ({cause}, {isEmpty}) => isEmpty && backlogCauses.includes(cause)
 
 const deadLetteredPoison: Exemption = ({cause, isDeadLettered}) => cause === 'delivery-limit' && isDeadLettered
 
-/**
- * Waives `--allow-data-loss` for unconfirmed dead letters in a migration. With at-least-once dead-lettering, a queue
- * holds such messages until the dead-letter queue confirms them. They cannot be moved, but are not lost: the migration
- * does not finish while the old cluster still holds any.
- */
+/** Unconfirmed dead letters cannot be moved, but a migration does not finish while the old cluster holds any. */
 const heldDeadLetters: Exemption = ({cause, fields}) => cause === 'dead-letter-strategy' && fields.length === 0
 
 /** The risks that need no `--allow-data-loss`. docs/reference/known-limitations.md lists them. */
@@ -107,17 +90,11 @@ const exemptions: Record<Operation, readonly Exemption[]> = {
 export const isExempt = (operation: Operation, risk: Risk, circumstances: Circumstances = {}): boolean =>
   exemptions[operation].some((exemption) => exemption(risk, circumstances))
 
-/**
- * Whether a risk of message loss needs `--allow-data-loss`, but would not if its queue were known to be empty. An example
- * is a changed dead-letter exchange.
- */
+/** Whether a risk needs `--allow-data-loss`, but would not if its queue were known to be empty. */
 export const dependsOnBacklog = (risk: Risk): boolean =>
   isExempt('update', risk, {isEmpty: true}) && !isExempt('update', risk)
 
-/**
- * Returns why an operation is refused without `--allow-data-loss`: a clause that describes the first of `risks` that is
- * not exempt. Returns `undefined` if all are exempt.
- */
+/** Describes the first risk that is not exempt, as a clause; `undefined` if all are exempt. */
 export function findRefusal(
   operation: Operation,
   risks: readonly Risk[],

@@ -13,8 +13,7 @@ export interface RequeueOutcome {
 }
 
 /**
- * Predicts what happens if all messages of a quorum queue exceed its delivery limit: dead-letter queues keep them, or they
- * may be lost. If several policies may apply, a loss under any of them counts.
+ * Predicts what happens if all messages of a quorum queue exceed its delivery limit, under the worst possible policy.
  *
  * @param state the virtual host, loaded with the queue and the routes of its dead-letter exchanges
  * @param contents the routing keys of the messages; by default, any
@@ -58,11 +57,7 @@ function followRoute(state: VhostState, name: string, retention: Retention, mess
   return {deadLetterQueues: [...keeping], risks: []}
 }
 
-/**
- * Infers the routing keys in a queue from its bindings, or from its name if it has none.
- *
- * @param state the virtual host, loaded with all exchanges and bindings
- */
+/** Infers the routing keys in a queue from its bindings, or else its name. `state` must have all routes. */
 export function inferContents(state: VhostState, name: string): Messages[] {
   const bound = state.routing.listBoundMessages(name)
   return bound.length > 0 ? bound : [{routingKey: name}]

@@ -32,10 +32,7 @@ type RiskCause = keyof typeof riskCauses
 const lengthRemedy = 'raise the limit, or let consumers shorten the queue'
 const routeRemedy = 'keep the route until the queue is empty and idle'
 
-/**
- * The advice that is printed for avoiding each cause of message loss. The cause `replacement` has no generic advice;
- * some such risks set `Risk.remedy`.
- */
+/** The generic advice for avoiding each cause. Some `replacement` risks set `Risk.remedy` instead. */
 export const riskRemedies: Record<RiskCause, string | undefined> = {
   deletion: 'empty it with move_messages or purge_queue',
   'max-length': lengthRemedy,
@@ -68,23 +65,13 @@ export interface RiskObject {
 /** One way in which an operation may lose messages of a queue or an exchange. */
 export interface Risk extends RiskObject {
   cause: RiskCause
-  /**
-   * When the loss happens: `now` if the operation itself drops messages, and `later` if that takes time or further traffic.
-   */
+  /** `now` if the operation itself drops messages, and `later` if that takes time or further traffic. */
   when: 'now' | 'later'
-  /**
-   * How many messages are certain to be lost unless a client consumes them. `'unknown'` if the loss is uncertain, or
-   * the number cannot be predicted.
-   */
+  /** How many are certain to be lost unless they are consumed; `'unknown'` if the loss or the number is uncertain. */
   messages: Count
-  /**
-   * The changed settings that cause the risk, by policy key. `from` or `to` is absent if the setting is unset on that side.
-   */
+  /** The changed settings that cause the risk, by policy key. `from` or `to` is absent if unset. */
   fields: readonly {path: string; from?: Json; to?: Json}[]
-  /**
-   * A description that replaces the generic one in `riskCauses`. It follows the object's name, as in
-   * `keeps at most 10 messages`.
-   */
+  /** Replaces the description in `riskCauses`. It follows the object's name, as in `keeps at most 10 messages`. */
   detail?: string | undefined
   /** Advice on avoiding this risk, which replaces the generic advice in `riskRemedies`. */
   remedy?: string
@@ -92,10 +79,7 @@ export interface Risk extends RiskObject {
   lostTarget?: string | undefined
   /** An example of a routing key that the operation may make unroutable at the dead-letter or alternate exchange. */
   routingKey?: string | undefined
-  /**
-   * The last known number of messages in the queue, or `'unknown'` if there is no count or the broker reports a 0 that may
-   * be stale.
-   */
+  /** The last known number of messages in the queue; `'unknown'` without a count, or for a 0 that may be stale. */
   backlog?: Count
   /** Why the queue is unavailable, if it is, such as `queue 'orders' in vhost '/' is down on node rabbit@three`. */
   outage?: string
@@ -116,25 +100,16 @@ export interface Risk extends RiskObject {
   isBelowLimit?: boolean
 }
 
-/**
- * A way to lose messages: a partial `Risk` that does not yet name its queue or exchange. `toRisk` completes it, with the
- * defaults `when: 'later'` and `messages: 'unknown'`.
- */
+/** A partial `Risk` that does not yet name its queue or exchange. */
 export type Hazard = Pick<Risk, 'cause'> & Partial<Risk>
 
-/**
- * Creates a `Risk` of message loss for a queue or an exchange from `hazard`, with defaults for the fields that `hazard`
- * omits.
- */
+/** Completes a hazard to the risk of a queue or an exchange. */
 export function toRisk(object: RiskObject, hazard: Hazard): Risk {
   const {kind, vhost, name} = object
   return {when: 'later', messages: 'unknown', fields: [], ...hazard, kind, vhost, name}
 }
 
-/**
- * Converts the possible message losses of a queue (`hazards`) to `Risk` values. Of several with the same cause, only the
- * most severe is kept, and their lists of overflowing queues (`displaced`) are merged.
- */
+/** Converts a queue's hazards to risks. Of each cause it keeps the most severe, with the merged `displaced`. */
 export function toQueueRisks(state: VhostState, name: string, hazards: readonly Hazard[]): Risk[] {
   const {vhost} = state.facts
   const {queue} = state.queueState(name)
@@ -155,10 +130,7 @@ const bySeverity = (a: Risk, b: Risk): number =>
   Number(a.isDeadLettered === true) - Number(b.isDeadLettered === true) ||
   Number(b.when === 'now') - Number(a.when === 'now')
 
-/**
- * Returns a key that identifies a `Risk` by its queue or exchange and its cause, so that the same risk can be found in
- * another plan. It also accepts a risk parsed from a plan's JSON output.
- */
+/** Returns a key by which the same risk can be found in another plan, also in one parsed from JSON output. */
 export const toRiskKey = ({kind, vhost, name, cause}: Partial<Record<keyof Risk, unknown>>): string =>
   JSON.stringify([kind, vhost, name, cause])
 

@@ -22,11 +22,8 @@ type RouteHazard = Pick<Risk, 'routingKey' | 'lostTarget' | 'isDeadLettered' | '
 const ranks = {never: 0, possibly: 1, certainly: 2}
 
 /**
- * Checks whether a change makes the route through a dead-letter or alternate exchange less safe. `from` is the exchange
- * before the change, and `to` after it. New limits on a queue that stays on the route are left to `findChangeRisks`.
- *
- * @returns a possible loss if some messages become less certain to reach a queue, or go to different queues that drop
- *   them sooner
+ * Returns a hazard if, through `to` instead of `from`, some messages are less certain to reach a queue, or go to queues
+ * that drop them sooner. New limits on a queue that stays on the route are left to `findChangeRisks`.
  */
 export function findLostRoute(from: Outlet, to: Outlet, contents: readonly Messages[]): RouteHazard | undefined {
   const toSent = ({routingKey}: Outlet, messages: Messages) => ({
@@ -80,19 +77,15 @@ export function findLostRoute(from: Outlet, to: Outlet, contents: readonly Messa
 const delaysFor = (state: VhostState, name: string, targets: readonly string[]) =>
   state.mayDelay(name) && state.deadLetterRoute(name)?.queues.some((each) => targets.includes(each))
 
-/**
- * Checks whether messages from a dead-letter or alternate exchange may push older messages out of a full queue. It
- * examines the queues in `targets` and their dead-letter queues. Returns the possible loss, if any.
- */
+/** Returns a hazard if messages from an outlet may displace older ones in `targets` or their dead-letter queues. */
 export function findDisplacement({state, findHazards}: Outlet, targets: readonly string[]): RouteHazard | undefined {
   const displaced = targets.flatMap((target) => listDisplaced(target, findHazards(target)))
   return displaced.length > 0 ? {displaced, isBelowLimit: displaced.every((name) => hasRoom(state, name))} : undefined
 }
 
 /**
- * Builds sample messages that match the bindings which a change removes from a dead-letter or alternate route. For
- * example, if a binding key changes from `a` to `b`, a sample with the key `a` reveals the lost route. A message with
- * an unknown key would not, because it is `possibly` routed both before (`from`) and after (`to`) the change.
+ * Builds messages that match the bindings which a change removes from a route. A message with an unknown key would not
+ * reveal the loss, because it is `possibly` routed both before and after.
  */
 function listUnboundSamples(from: Outlet, to: Outlet, contents: readonly Messages[]): Messages[] {
   return from.state.routing.listLostBindings(from.exchange, to.state.routing, to.exchange).flatMap((binding) =>
@@ -107,11 +100,8 @@ function listUnboundSamples(from: Outlet, to: Outlet, contents: readonly Message
 }
 
 /**
- * Finds the risks of message loss that changes cause for the exchange `name`:
- * - Its alternate exchange no longer leads to a queue that keeps unroutable messages.
- * - A new alternate exchange may overfill a queue, which then drops older messages.
- * - Its federation links stop, and delete their upstream queues. Any update of the exchange's policy restarts the links
- *   (seen on 4.2.5).
+ * Finds the risks from changes to an exchange's alternate exchange, and from stopping its federation links. Any update
+ * of the exchange's policy restarts the links (seen on 4.2.5).
  *
  * @param before the current virtual host, loaded with all exchanges and bindings
  * @see https://www.rabbitmq.com/docs/ae
