@@ -9,10 +9,7 @@ import {
   UnsupportedFeature,
 } from '../lib/errors.js'
 
-/**
- * Defines a BrokerError class whose constructor takes only a subject, such as the name of a missing user. A command can
- * override the message with an entry in its `errorTexts`, keyed by the class name given as `name`.
- */
+/** Defines a BrokerError class that takes only a subject. `name` is also its key in a command's `errorTexts`. */
 const defineError = (
   name: string,
   exit: ExitName,
@@ -35,13 +32,11 @@ export const UserNotFound = defineError(
 
 export const UserExists = defineError('UserExists', 'software', (user) => `User ${JSON.stringify(user)} already exists`)
 
-/** A permission pattern that is not a valid regular expression. */
 export class InvalidRegexp extends BrokerError {
   override name = 'InvalidRegexp'
 
   /**
-   * @param pattern the invalid regular expression, formatted as an Elixir literal. The caller formats it, because
-   *   rabbitmqctl prints a charlist in some errors and a binary in others.
+   * @param pattern an Elixir literal, because rabbitmqctl prints a charlist in some errors and a binary in others
    * @param problem the broker's description of the syntax error, already quoted
    * @param position zero-based character offset in the pattern
    */
@@ -60,10 +55,7 @@ export const VhostNotFound = defineError(
 export class NodeNotRunning extends BrokerError {
   override name = 'NodeNotRunning'
 
-  /**
-   * @param node the requested node, which is not a running member of the cluster
-   * @param servingNode the name of the node that responds at `url`; omit it if the user may not see node names
-   */
+  /** @param servingNode omit it if the user may not see node names */
   constructor(node: string, url: string, servingNode = 'a node') {
     const message = {
       summary: `unable to perform an operation on node '${node}'`,
@@ -91,18 +83,10 @@ export const QueueNotFound = defineError('QueueNotFound', 'usage', () => 'Queue 
 /** Thrown when a runtime parameter does not exist (69). That includes policies, which are stored as runtime parameters. */
 export const ParameterNotFound = defineError('ParameterNotFound', 'unavailable', () => 'Parameter does not exist')
 
-/**
- * Thrown when no plugin provides the component of a runtime parameter. The property `subject` holds the broker's
- * explanation.
- */
+/** No plugin provides the component of a runtime parameter. `subject` holds the broker's explanation. */
 export const UnknownComponent = defineError('UnknownComponent', 'unavailable', (reason) => reason)
 
-/**
- * Returns the advice to enable the shovel or federation plugin, if the broker has rejected a runtime parameter because that
- * plugin is disabled. Otherwise returns `undefined`.
- *
- * @param reason the broker's reason for the rejection
- */
+/** Returns the advice to enable the shovel or federation plugin, if `reason` says that it is disabled. */
 export function suggestComponentPlugin(reason: string): string | undefined {
   const [, name] = /component (shovel|federation)[\w-]* not found/.exec(reason) ?? []
   return name && `This component needs a plugin. On every node, run: rabbitmq-plugins enable rabbitmq_${name}`
@@ -114,9 +98,7 @@ export const FeatureFlagUnsupported = defineError(
   (flag) => `Feature flag ${JSON.stringify(flag)} is not supported`,
 )
 
-/**
- * An AMQP error raised by the broker, such as `precondition_failed`. The property `subject` holds the broker's explanation.
- */
+/** An AMQP error raised by the broker. `subject` holds the broker's explanation. */
 export class AmqpError extends BrokerError {
   override name = 'AmqpError'
 
@@ -125,7 +107,6 @@ export class AmqpError extends BrokerError {
   }
 }
 
-/** Thrown when a conditional deletion fails, because the queue has messages or consumers. */
 export class DeleteConditionFailed extends AmqpError {
   constructor(
     readonly condition: 'if-empty' | 'if-unused',
@@ -135,10 +116,7 @@ export class DeleteConditionFailed extends AmqpError {
   }
 }
 
-/**
- * Thrown when rmqctl refuses to delete a stream with `if-empty` or `if-unused`, because the broker would ignore the
- * condition and delete it regardless.
- */
+/** rmqctl refuses to delete a stream with `if-empty` or `if-unused`, because the broker would ignore them. */
 export class DeleteConditionIgnored extends AmqpError {
   constructor(reason: string) {
     super('not_implemented', reason)
@@ -153,18 +131,14 @@ export const LinkNotFound = defineError('LinkNotFound', 'unavailable', () => 'Li
 export class SuperStreamRefused extends BrokerError {
   override name = 'SuperStreamRefused'
 
-  /**
-   * @param detail the explanation in the error message, which is printed as an Elixir charlist
-   * @param useLegacyQuotes whether to quote `detail` as `'text'`, like rabbitmqctl 3.10.8 (Elixir up to 1.14), instead of
-   *   `~c"text"`
-   */
+  /** @param useLegacyQuotes whether to print `'text'`, like rabbitmqctl 3.10.8 (Elixir up to 1.14), not `~c"text"` */
   constructor(reason: 'reference_already_exists' | 'validation_failed', detail: string, useLegacyQuotes = false) {
     const quoted = useLegacyQuotes ? `'${detail.replace(/[\\']/g, '\\$&')}'` : `~c${JSON.stringify(detail)}`
     super(detail, `{:${reason}, ${quoted}}`, 'software')
   }
 }
 
-/** Thrown when a stream does not exist or has no leader. */
+/** A stream does not exist or has no leader. */
 export class StreamUnavailable extends BrokerError {
   override name = 'StreamUnavailable'
 
@@ -175,23 +149,17 @@ export class StreamUnavailable extends BrokerError {
 
 /** Thrown when objects such as shovels cannot be listed, because their management plugin is disabled (69). */
 export class PluginDisabled extends ToolError {
-  /** @param resource the objects that cannot be listed, as a plural noun for the error message, such as `shovels` */
+  /** @param resource a plural noun, such as `shovels` */
   constructor(resource: string, plugin: string) {
     super({summary: `the broker does not list ${resource}`, detail: `enable its plugin ${plugin}.`}, 'unavailable')
   }
 }
 
-/**
- * Creates the error (69) for a request that the broker has rejected. As in rabbitmqctl, `reason` is printed on the line
- * after `Error:`.
- */
+/** Creates the error (69) for a rejected request. As in rabbitmqctl, `reason` is on the line after `Error:`. */
 export const rejectionError = (reason: string, cause?: unknown): ToolError =>
   new ToolError(reason, 'unavailable', {layout: 'block', cause})
 
-/**
- * Creates the generic error (65) `Object (queue, stream, exchange, etc) was not found`, which some commands of RabbitMQ's
- * CLI tools print.
- */
+/** Creates the generic error (65) that some commands of the CLI tools print for a missing object. */
 export const objectNotFoundError = () =>
   new NoSuchObject('Object (queue, stream, exchange, etc) was not found', 'dataError', {layout: 'bare'})
 
@@ -199,9 +167,7 @@ export const objectNotFoundError = () =>
 export const isNotFound = (error: unknown): boolean =>
   HttpError.is(error, 404) || (error instanceof BrokerError && error.name.endsWith('NotFound'))
 
-/**
- * Resolves to `undefined` instead of rejecting if the object does not exist, for example after a concurrent deletion.
- */
+/** Resolves to `undefined` instead of rejecting if the object does not exist. */
 export const ignoreNotFound = <T>(request: Promise<T>): Promise<T | undefined> =>
   request.catch((error) => {
     if (!isNotFound(error)) throw error

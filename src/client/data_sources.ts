@@ -17,20 +17,14 @@ export const collectionDelayMs = 5500
 /** How long a change can take to appear in the statistics, with the default settings. */
 export const statisticsDelayMs = emissionIntervalMs + collectionDelayMs
 
-/**
- * The sources from which the management API gets its values, with the maximum age of their values under the default
- * settings.
- */
+/** The maximum ages are those under the default settings. */
 export const dataSources = {
   metadata: {description: 'metadata store', maxAgeMs: 0},
   queue: {description: 'queue process', maxAgeMs: 0},
   node: {description: 'node', maxAgeMs: 0},
   tracking: {description: 'connection tracking', maxAgeMs: 0},
   healthCheck: {description: 'health check', maxAgeMs: 0},
-  /**
-   * Values that are absent until an object, such as a connection, first emits statistics. They never change, so are never
-   * stale.
-   */
+  /** Values that are absent until an object first emits statistics. They never change, so are never stale. */
   firstStatistics: {description: 'first statistics', maxAgeMs: 0},
   statistics: {description: 'statistics', maxAgeMs: statisticsDelayMs},
 } as const
@@ -40,10 +34,7 @@ export type DataSource = keyof typeof dataSources
 interface ResourceSources {
   /** Matches the paths that return the resource, relative to `/api`. */
   path: RegExp
-  /**
-   * For each data source, a whitespace-separated list of the response fields whose most current values come from it. A name
-   * such as `message_stats` also covers the fields nested in it.
-   */
+  /** Whitespace-separated field names by their most current source. A name also covers the fields nested in it. */
   fields?: Partial<Record<DataSource, string>>
   otherFields: DataSource
 }
@@ -99,11 +90,7 @@ export const resources = {
 
 export type ResourceName = keyof typeof resources
 
-/**
- * Returns the most current source of a field.
- *
- * @param field a name or a dotted path, such as `message_stats.publish`
- */
+/** Returns the most current source of a field, given as a name or a dotted path such as `message_stats.publish`. */
 export function findSource(resource: ResourceName, field: string): DataSource {
   const {fields = {}, otherFields}: ResourceSources = resources[resource]
   const includesField = (name: string) => field === name || field.startsWith(`${name}.`)
@@ -116,8 +103,7 @@ export const selectFields = (resource: ResourceName, fields: readonly string[], 
   fields.filter((field) => sources.includes(findSource(resource, field)))
 
 /**
- * Whether a GET request asks for a value whose source is `statistics`. Values from `firstStatistics` do not count. For
- * a request without `columns`, only the resource's `otherFields` are considered.
+ * Whether a GET request asks for a value whose source is `statistics`. Without `columns`, only `otherFields` count.
  *
  * @param path relative to `/api`
  */

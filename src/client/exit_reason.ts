@@ -1,12 +1,8 @@
-/**
- * Matches the exit reason of a shovel or federation link if it consists of plain words, such as
- * `"failed to connect to source"`. Such a reason has no message data, and is shown in full.
- */
+/** A reason in plain words, such as `"failed to connect to source"`, has no message data. */
 const plainText = /^"?[\w ]*"?$/
 /**
- * Matches the start of a shovel's or federation link's exit reason that is safe to print, because it cannot contain
- * message data. It covers Erlang tuples of atoms and numbers. For an AMQP error, it also covers the reply text
- * (`NOT_FOUND - …`) or the atom that says why the channel exited.
+ * Matches the start that cannot contain message data: Erlang tuples of atoms and numbers and, for an AMQP error, the
+ * reply text (`NOT_FOUND - …`) or the atom that says why the channel exited.
  */
 const safeStart =
   /^[\w,.'{}]*(?:(?<=(?:_close,\d+|internal_error,541|auth_failure),)(?:<<)?"(?:[A-Z_]+ - [^"]*|<[\d.]+>:\{*\w+))?/

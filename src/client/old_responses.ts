@@ -2,17 +2,10 @@ import {countsFromStatistics} from '../model/queue.js'
 
 type Fields = Record<string | symbol, unknown>
 
-/**
- * Converts one object in the response of an old RabbitMQ version to the present shape.
- *
- * @param isRequested whether the `columns` of the request include a field; false if the request has no `columns`
- */
+/** `isRequested` tells whether the request's `columns` include a field. Without `columns`, it returns false. */
 type Normalizer = (object: Fields, isRequested: (field: string) => boolean) => Fields
 
-/**
- * Adds the type and the state that old versions omit from a queue. Before 3.8, all queues are classic, whatever their
- * arguments say. In those versions, a new queue has no state until it has statistics.
- */
+/** Before 3.8, all queues are classic, whatever their arguments say, and have no state until they have statistics. */
 const normalizeOldQueue: Normalizer = (queue, isRequested) => {
   // 3.10.8 reports `live`, the name that the metadata store has for `running`.
   if (queue.state === 'live') queue.state = 'running'
@@ -25,7 +18,7 @@ const normalizeOldQueue: Normalizer = (queue, isRequested) => {
   }
 }
 
-/** Adds the activity fields that old versions omit from a consumer. Before 3.8, all consumers are active. */
+/** Before 3.8, all consumers are active. */
 const normalizeConsumer: Normalizer = (consumer, isRequested) => {
   // Copies of 100,000 consumers would take 30 MB more.
   if ('active' in consumer || 'activity_status' in consumer) return consumer
@@ -36,7 +29,7 @@ const normalizeConsumer: Normalizer = (consumer, isRequested) => {
   }
 }
 
-/** Converts the single memory total and the single log file that 3.6 reports for a node to the present shape. */
+/** 3.6 reports a single memory total and a single log file. */
 const normalizeNode: Normalizer = ({log_file: logFile, ...node}) => {
   const memory = node.memory as Fields | undefined
   const strategy = String(node.mem_calculation_strategy ?? 'unknown')
@@ -47,7 +40,7 @@ const normalizeNode: Normalizer = ({log_file: logFile, ...node}) => {
   }
 }
 
-/** Adds the product name and version, which 3.6 omits from the overview. */
+/** 3.6 omits the product name and version. */
 const normalizeOverview: Normalizer = (overview, isRequested) => ({
   ...(isRequested('product_name') && {product_name: 'RabbitMQ'}),
   ...(isRequested('product_version') && {product_version: overview.rabbitmq_version}),
@@ -62,12 +55,10 @@ const normalizers: readonly [RegExp, Normalizer][] = [
 ]
 
 /**
- * Converts the response of an old RabbitMQ version to the present shape, so that no other code needs to know the old
- * one. Other responses are returned unchanged.
+ * Converts the response of an old RabbitMQ version to the present shape. Other responses are returned unchanged.
  *
  * @param path relative to `/api`, without the query
- * @param columns the query parameter that selects fields. A field that old versions lack, such as a queue's `type`, is
- *   added only if it is named here.
+ * @param columns the query parameter. A field that old versions lack is added only if it is named here.
  */
 export function normalizeResponse(path: string, columns: string | undefined, body: unknown): unknown {
   const normalize = normalizers.find(([pattern]) => pattern.test(path))?.[1]
@@ -81,9 +72,6 @@ export function normalizeResponse(path: string, columns: string | undefined, bod
   return isResponseObject(body) && Array.isArray(body.items) ? {...body, items: body.items.map(normalizeItem)} : body
 }
 
-/**
- * Whether a value in a response is an object. The broker serialises an empty object, such as one without any of the
- * requested fields, as `[]`.
- */
+/** Whether a value in a response is an object. The broker serialises an empty object as `[]`. */
 export const isResponseObject = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && (!Array.isArray(value) || value.length === 0)

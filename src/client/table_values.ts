@@ -14,10 +14,7 @@ const tableFields = ['arguments', 'client_properties']
 
 const listChildren = (value: Json) => (Array.isArray(value) || isObject(value) ? Object.values<Json>(value) : [])
 
-/**
- * The deepest nesting of an AMQP table that this module traverses. Without a limit, any client could overflow rmqctl's stack
- * by declaring deeply nested arguments.
- */
+/** Without a limit, any client could overflow rmqctl's stack by declaring deeply nested arguments. */
 const maxDepth = 100
 
 const isTableTooDeep = (value: Json = null, depth = 0): boolean =>
@@ -45,11 +42,7 @@ export const findNullEntry = (table: Json | undefined) => findEntry(table, (valu
 /** Whether a value is the API's description of bytes that are not UTF-8. */
 export const isBinary = (value: Json) => typeof value === 'string' && value.startsWith('Not UTF-8, base64 is: ')
 
-/**
- * Returns, as a clause, why rmqctl cannot write an AMQP table: the table has a null or bytes that are not UTF-8, which
- * the management API cannot write, or is nested deeper than `maxDepth`. Returns `undefined` if the table can be
- * written.
- */
+/** Returns, as a clause, why rmqctl cannot write an AMQP table, or `undefined` if it can. */
 export function describeUnwritable(table: Json | undefined, noun = 'argument'): string | undefined {
   if (isTableTooDeep(table)) return `the ${noun}s are nested more than ${maxDepth} levels deep`
   const nullName = findNullEntry(table)
@@ -58,28 +51,19 @@ export function describeUnwritable(table: Json | undefined, noun = 'argument'): 
   return `the ${noun} '${name}' is ${name === nullName ? 'null' : 'binary'}, which only an AMQP client can set`
 }
 
-/**
- * Checks that an AMQP table has no value that the API cannot write, such as null.
- *
- * @throws ToolError (65) if the API cannot write a table
- */
+/** Checks that the API can write an AMQP table, and throws a ToolError (65) if not. */
 export function assertWritable(table: Json | undefined, noun?: string): void {
   const reason = describeUnwritable(table, noun)
   if (reason) throw new ToolError(`${reason}.`, 'dataError')
 }
 
-/** Returns a copy of a value with `to` in place of every `from`. */
 function replaceValue(value: Json, from: Json, to: Json): Json {
   if (Array.isArray(value)) return value.map((item) => replaceValue(item, from, to))
   if (!isObject(value)) return value === from ? to : value
   return mapValues(value, (item) => replaceValue(item, from, to))
 }
 
-/**
- * Returns a copy of a response in which each AMQP table, such as `arguments`, is replaced with the result of `replace`.
- * Runtime parameters are skipped, because their values are plain JSON. Tables nested deeper than `maxDepth` are left
- * unchanged.
- */
+/** Runtime parameters are skipped, because their values are plain JSON. */
 function mapTables(value: Json, replace: (table: Json) => Json): Json {
   if (Array.isArray(value)) return value.map((item) => mapTables(item, replace))
   if (!isObject(value) || 'value' in value) return value
@@ -103,8 +87,6 @@ export const assumeNulls = (body: Json, warn: (warning: string) => void): Json =
     return mapValues(table, (value, key) => (isKnownText(key, value) ? value : replaceValue(value, 'undefined', null)))
   })
 
-/**
- * Copies an object, and replaces each null in its AMQP tables with the string `undefined`, as RabbitMQ's exports do.
- */
+/** Copies an object with the string `undefined` for each null in its AMQP tables, as in RabbitMQ's exports. */
 export const withNullsAsText = (value: JsonObject) =>
   mapTables(value, (table) => replaceValue(table, null, 'undefined')) as JsonObject

@@ -11,19 +11,11 @@ export interface AuthAttemptCounts {
   username?: string
 }
 
-/**
- * Lists the authentication attempt counters of a node: `GET /api/auth/attempts/{node}[/source]`.
- *
- * @throws ToolError (69) before 3.8.10, which introduced the counters
- */
+/** Lists a node's counters: `GET /api/auth/attempts/{node}[/source]`. Throws a ToolError (69) before 3.8.10. */
 export async function list(client: HttpClient, node: string, isBySource: boolean): Promise<AuthAttemptCounts[]> {
   const requestPath = path`/auth/attempts/${node}` + (isBySource ? '/source' : '')
   return client.list<AuthAttemptCounts>(requestPath, {}, {protocol: 'string'})
 }
 
-/**
- * Resets all authentication attempt counters of a node: `DELETE /api/auth/attempts/{node}`.
- *
- * @throws ToolError (69) before 3.8.10
- */
+/** Resets a node's counters: `DELETE /api/auth/attempts/{node}`. Throws a ToolError (69) before 3.8.10. */
 export const reset = (client: HttpClient, node: string) => client.delete(path`/auth/attempts/${node}`)

@@ -26,18 +26,13 @@ export interface Channel {
   connection_details?: {name: string}
   /** The client-provided name of the connection. Added by `connections.withClientNames`. */
   user_provided_name?: string
-  /**
-   * Whether another node has a connection with the same name as this channel's connection. Added by
-   * `connections.listWithSharedNames`.
-   */
+  /** Whether another node has a connection of the same name. Added by `connections.listWithSharedNames`. */
   isShared?: boolean
 }
 
 /**
  * Lists channels: `GET /api/channels` or `GET /api/vhosts/{vhost}/channels`.
  *
- * @param fields the response fields to request
- * @param vhost defaults to all virtual hosts
  * @param sampling the query parameters that set the period over which rates are averaged, such as `msg_rates_age`
  */
 export const list = (client: HttpClient, fields: string[], vhost?: string, sampling?: object) =>

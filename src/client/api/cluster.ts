@@ -13,7 +13,7 @@ export interface Listener {
 }
 
 export interface ClusterStatus {
-  /** The name of the node that has served the request. */
+  /** The serving node. */
   node: string
   rabbitmq_version: string
   erlang_version: string
@@ -41,19 +41,15 @@ const nodeFields = [
   'processors',
 ]
 
-/**
- * Lists the listeners of all nodes: `GET /api/overview`. Returns `undefined` if the user lacks the monitoring tag, or
- * if statistics are disabled.
- */
+/** Lists all nodes' listeners: `GET /api/overview`. Returns `undefined` without the monitoring tag or statistics. */
 export const findListeners = async (client: HttpClient): Promise<Listener[] | undefined> =>
   (await client.get<Partial<ClusterStatus>>('/overview', {columns: listenerFields.join(',')}, {listeners: 'list?'}))
     .listeners
 
 /**
- * Lists the listeners of a node and its plugins: `GET /api/overview`. The clustering listener appears once the node has
- * booted.
+ * Lists the listeners of a node and its plugins: `GET /api/overview`.
  *
- * @throws ToolError (77) if the user lacks the monitoring tag, (69) if management statistics are disabled
+ * @throws ToolError (77) if the user lacks the monitoring tag, (69) if statistics are disabled
  */
 export async function listListeners(client: HttpClient, node: string): Promise<Listener[]> {
   const listeners = await findListeners(client)
@@ -84,20 +80,14 @@ export async function getBootState(client: HttpClient, name: string): Promise<'b
 }
 
 interface FoundListeners<K extends 'port' | 'protocol'> {
-  /**
-   * The ports or protocols on which the node listens. If the node listens on the port or protocol that was passed to
-   * `findListener`, the list may have only that value.
-   */
+  /** The node's ports or protocols. If the requested one is among them, the list may have only that value. */
   values: Listener[K][]
   listeners?: Listener[]
 }
 
 /**
- * Looks for a listener of a node by its port or protocol.
- *
- * For the node that serves the requests, it sends `GET /api/health/checks/{field}-listener/{value}`. If that check
- * fails, the response lists the node's ports or protocols. For other nodes, and on versions without the check, it uses
- * `listListeners`, which is slow on a large broker.
+ * Looks for a listener of a node by its port or protocol: `GET /api/health/checks/{field}-listener/{value}`. Except on
+ * a serving node that has this check, it uses `listListeners`, which is slow on a large broker.
  *
  * @param needsDetails whether to return all the node's `listeners` too if none matches, which needs statistics
  * @throws the errors of `listListeners`

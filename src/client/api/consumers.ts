@@ -25,12 +25,11 @@ export interface Consumer {
 }
 
 /**
- * Lists the consumers of a virtual host: `GET /api/consumers/{vhost}`, and `GET /api/queues/{vhost}` for the queue
- * types. Like rabbitmqctl, omits consumers of streams and returns an empty array for an unknown virtual host. It also omits
- * the consumers of deleted queues, which can remain in the statistics.
+ * Lists consumers: `GET /api/consumers/{vhost}` and `GET /api/queues/{vhost}`. Like rabbitmqctl, omits those of streams
+ * and returns none for an unknown virtual host. Also omits those of deleted queues, which statistics may retain.
  *
  * @param vhost `undefined` for all virtual hosts
- * @param fields the response fields to request; must include `queue.name`
+ * @param fields must include `queue.name`
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function list(client: HttpClient, vhost: string | undefined, fields: string[]): Promise<Consumer[]> {
@@ -100,10 +99,9 @@ export async function listQueuesWithCounts(client: HttpClient, vhost: string, fi
 }
 
 /**
- * Fetches the named queues with the freshest message and consumer counts available, to decide which are empty or
- * unused: `GET /api/queues/{vhost}/{name}` for each, and `GET /api/consumers/{vhost}`.
+ * Like `listQueuesWithCounts`, but with `GET /api/queues/{vhost}/{name}` for each of `names`.
  *
- * @returns `undefined` if the queues cannot be counted one by one (see `listNamed`). Use `listQueuesWithCounts` then.
+ * @returns `undefined` if the queues cannot be counted one by one. Use `listQueuesWithCounts` then.
  */
 export const listNamedQueuesWithCounts = (
   client: HttpClient,

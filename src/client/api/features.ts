@@ -25,8 +25,8 @@ export const listFlags = (client: HttpClient) =>
   emptyIfUnsupported(client.list<FeatureFlag>('/feature-flags', {}, {name: 'string', state: 'string'}))
 
 /**
- * The feature flag that makes Khepri the metadata store. Never enable it while nodes run different versions. A cluster
- * of 4.2.5 and 3.13 nodes accepts the request, since both know the flag, but some nodes then reject every login.
+ * Never enable this flag while nodes run different versions. A cluster of 4.2.5 and 3.13 nodes accepts the request,
+ * since both know the flag, but some nodes then reject every login.
  */
 const khepriFlag = 'khepri_db'
 
@@ -70,13 +70,10 @@ export async function enableFlag(client: HttpClient, name: string, hasOptedIn: b
 }
 
 /**
- * Enables all stable feature flags: `PUT /api/feature-flags/{name}/enable` for each. Before enabling any, checks that all
- * nodes support them and run the same version.
+ * Enables all stable feature flags, and returns the names of the newly enabled: `PUT /api/feature-flags/{name}/enable`.
  *
- * @returns the names of the flags that this call has enabled
- * @throws FeatureFlagUnsupported (64) if a node lacks one of the flags
- * @throws ToolError (69) if there are flags to enable but the nodes are not known to run the same version, or if the
- *   broker rejects a flag
+ * @throws FeatureFlagUnsupported (64), before any change, if a node lacks one of the flags
+ * @throws ToolError (69) if flags are pending and the nodes' versions may differ, or if the broker rejects a flag
  */
 export async function enableAllFlags(client: HttpClient): Promise<string[]> {
   const pending = await listPendingFlags(client)
@@ -109,11 +106,7 @@ async function enable(client: HttpClient, name: string): Promise<void> {
   await client.put(path`/feature-flags/${name}/enable`, {name}).catch(translateStatus({400: toError}))
 }
 
-/**
- * Lists all deprecated features, or those in use: `GET /api/deprecated-features[/used]` (since 3.13).
- *
- * @throws ToolError (69) before 3.13
- */
+/** Lists deprecated features: `GET /api/deprecated-features[/used]`. Throws a ToolError (69) before 3.13. */
 export async function listDeprecated(client: HttpClient, scope: 'all' | 'used'): Promise<DeprecatedFeature[]> {
   return client.list<DeprecatedFeature>(`/deprecated-features${scope === 'used' ? '/used' : ''}`, {}, {name: 'string'})
 }

@@ -5,7 +5,6 @@ import type {HttpClient} from '../http/client.js'
 import {path} from '../http/path.js'
 import {toListPath} from './vhosts/contents.js'
 
-/** A link from a federated exchange or queue to its upstream. */
 export interface FederationLink {
   id: string
   node: string
@@ -43,8 +42,8 @@ export async function list(client: HttpClient, scope: 'all' | 'down', vhost?: st
 }
 
 /**
- * Retries a request for federation links after a 500. Up to 4.0 the API fails in this way if a link is down while at least
- * two channels, anywhere on the broker, have no statistics yet. That usually lasts less than 5 seconds.
+ * Up to 4.0, the API responds with 500 if a link is down while at least two channels, anywhere on the broker, have no
+ * statistics yet. That usually lasts less than 5 seconds.
  */
 const retryOn500 = <T>(request: () => Promise<T>): Promise<T> =>
   pRetry(request, {retries: 5, minTimeout: 250, shouldRetry: ({error}) => HttpError.is(error, 500)})

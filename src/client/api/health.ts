@@ -36,7 +36,6 @@ export interface ExpiringListener {
   cacertfile_expires_on: CertificateExpiry
 }
 
-/** The fields that a health check response may have besides its status. */
 type HealthCheckDetails = {
   reason?: string
   alarms: Alarm[]
@@ -78,10 +77,7 @@ export async function fetchCheck(client: HttpClient, check: string): Promise<Hea
   }
 }
 
-/**
- * Runs a health check on the serving node: `GET /api/health/checks{check}`. Returns `undefined` if the RabbitMQ version
- * lacks the check.
- */
+/** Like `fetchCheck` (`GET /api/health/checks{check}`), but returns `undefined` if the version lacks the check. */
 export const fetchCheckIfSupported = (client: HttpClient, check: string) =>
   fetchCheck(client, check).catch(ignoreError(UnsupportedFeature))
 
@@ -92,9 +88,8 @@ export async function listAlarms(client: HttpClient): Promise<Alarm[]> {
 }
 
 /**
- * Lists the alarms of the serving node: `GET /api/health/checks/local-alarms`, or `GET /api/nodes` before 3.8.10.
- *
- * @param node the name of the serving node, for the fallback
+ * Lists the alarms of `node`, the serving node: `GET /api/health/checks/local-alarms`, or `GET /api/nodes` before
+ * 3.8.10.
  */
 export async function listLocalAlarms(client: HttpClient, node: string | undefined): Promise<Alarm[]> {
   const result = await fetchCheckIfSupported(client, '/local-alarms')
@@ -104,8 +99,6 @@ export async function listLocalAlarms(client: HttpClient, node: string | undefin
 /**
  * Replaces `mem_alarm` and `disk_free_alarm` of running nodes, which may be seconds old, with the current values from
  * `GET /api/health/checks/alarms`. Before 3.8.10, returns the nodes unchanged.
- *
- * @param listed the nodes of `GET /api/nodes`. If it is a promise, the two requests run in parallel
  */
 export async function withAlarms<T extends {name: string; running?: boolean}>(
   client: HttpClient,
@@ -131,10 +124,8 @@ async function listNodeAlarms(client: HttpClient): Promise<Alarm[]> {
 }
 
 /**
- * Lists the virtual hosts that are down on the serving node: `GET /api/health/checks/virtual-hosts`, or
+ * Lists the virtual hosts that are down on `node`, the serving node: `GET /api/health/checks/virtual-hosts`, or
  * `GET /api/vhosts` before 3.8.10.
- *
- * @param node the name of the serving node, for the fallback
  */
 export async function listDownVhosts(client: HttpClient, node: string | undefined): Promise<string[]> {
   const result = await fetchCheckIfSupported(client, '/virtual-hosts')
@@ -142,60 +133,29 @@ export async function listDownVhosts(client: HttpClient, node: string | undefine
   return result.passed ? [] : result['virtual-hosts']
 }
 
-/**
- * Checks for listener certificates that expire soon: `GET /api/health/checks/certificate-expiration/{within}/{unit}`.
- *
- * @throws ToolError (69) before 3.8.10
- */
+/** Runs `GET /api/health/checks/certificate-expiration/{within}/{unit}` (since 3.8.10). */
 export const checkCertificates = (client: HttpClient, within: number | bigint, unit: string) =>
   fetchCheck(client, path`/certificate-expiration/${`${within}`}/${unit}`)
 
-/**
- * Checks whether stopping the serving node would cost a queue its quorum:
- * `GET /api/health/checks/node-is-quorum-critical`.
- *
- * @throws ToolError (69) before 3.8.10
- */
+/** Runs `GET /api/health/checks/node-is-quorum-critical` (since 3.8.10). */
 export const checkQuorum = (client: HttpClient) => fetchCheck(client, '/node-is-quorum-critical')
 
-/**
- * Checks whether stopping the serving node would leave a mirrored queue without a synchronised replica:
- * `GET /api/health/checks/node-is-mirror-sync-critical`. The endpoint was removed in 4.0, with classic queue mirroring.
- *
- * @throws ToolError (69) before 3.8.10
- */
+/** Runs `GET /api/health/checks/node-is-mirror-sync-critical` (since 3.8.10, removed with mirroring in 4.0). */
 export const checkMirrors = (client: HttpClient) => fetchCheck(client, '/node-is-mirror-sync-critical')
 
-/**
- * Checks that the metadata store is initialised: `GET /api/health/checks/metadata-store/initialized` (since 4.0.6).
- *
- * @throws ToolError (69) on earlier versions
- */
+/** Runs `GET /api/health/checks/metadata-store/initialized` (since 4.0.6). */
 export const checkMetadataStore = (client: HttpClient) => fetchCheck(client, '/metadata-store/initialized')
 
-/**
- * Checks that the metadata store is initialised and has data:
- * `GET /api/health/checks/metadata-store/initialized/with-data` (since 4.0.6).
- *
- * @throws ToolError (69) on earlier versions
- */
+/** Runs `GET /api/health/checks/metadata-store/initialized/with-data` (since 4.0.6). */
 export const checkMetadataStoreWithData = (client: HttpClient) =>
   fetchCheck(client, '/metadata-store/initialized/with-data')
 
-/**
- * Checks that the cluster has reached its target size: `GET /api/health/checks/reached-target-cluster-size` (since
- * 4.2.4).
- *
- * @throws ToolError (69) on earlier versions
- */
+/** Runs `GET /api/health/checks/reached-target-cluster-size` (since 4.2.4). */
 export const checkClusterSize = (client: HttpClient) => fetchCheck(client, '/reached-target-cluster-size')
 
 /**
- * Checks for quorum queues without an elected leader (since 4.1.0):
- * `GET /api/health/checks/quorum-queues-without-elected-leaders/vhost/{vhost}/pattern/{pattern}`, or
- * `…/all-vhosts/pattern/{pattern}` if `vhost` is omitted.
- *
- * @throws ToolError (69) on earlier versions
+ * Runs `GET /api/health/checks/quorum-queues-without-elected-leaders/vhost/{vhost}/pattern/{pattern}`, or
+ * `…/all-vhosts/pattern/{pattern}` if `vhost` is omitted (since 4.1.0).
  */
 export function checkLeaders(client: HttpClient, pattern: string, vhost?: string): Promise<HealthCheckResult> {
   // A path segment cannot be empty, `.` or `..`, so such a pattern is wrapped in a non-capturing group.

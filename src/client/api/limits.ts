@@ -22,16 +22,12 @@ export interface UserLimits {
   limits: Limits
 }
 
-/**
- * The limits of one virtual host or user, as the API returns them. 3.10.8 returns an empty list instead of an empty
- * object.
- */
+/** 3.10.8 returns an empty list instead of an empty object. */
 type LimitsResponse<T extends string> = Record<T, string> & {value: Limits | []}
 
 /**
- * Fetches the limits of a virtual host: `GET /api/vhost-limits/{vhost}`.
+ * Fetches the limits of a virtual host, or `undefined` if it has none: `GET /api/vhost-limits/{vhost}`.
  *
- * @returns `undefined` if no limits are set
  * @throws VhostNotFound (65)
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
@@ -44,12 +40,7 @@ export async function getForVhost(client: HttpClient, vhost: string): Promise<Li
   return limits && Object.keys(limits).length > 0 ? limits : undefined
 }
 
-/**
- * Lists the virtual hosts that have limits: `GET /api/vhost-limits`, or `GET /api/vhost-limits/{vhost}` for each of up to
- * `maxNamedObjects` names.
- *
- * @param names the virtual hosts to read; by default, all
- */
+/** Lists the virtual hosts that have limits, among `names` or all: `GET /api/vhost-limits[/{vhost}]`. */
 export async function listForVhosts(client: HttpClient, names?: readonly string[]): Promise<VhostLimits[]> {
   if (!names) return listAllVhostLimits(client)
   const find = async (vhost: string) => {
@@ -92,11 +83,7 @@ export async function clearForVhost(client: HttpClient, vhost: string): Promise<
   }
 }
 
-/**
- * Fetches the limits of a user: `GET /api/user-limits/{user}`. Returns an empty object if none are set.
- *
- * @throws UserNotFound (69)
- */
+/** Fetches the limits of a user, which may be empty: `GET /api/user-limits/{user}`. Throws UserNotFound (69). */
 export async function getForUser(client: HttpClient, username: string): Promise<Limits> {
   try {
     const [first] = await client.list<LimitsResponse<'user'>>(path`/user-limits/${username}`, {}, {value: 'object'})
@@ -147,12 +134,7 @@ export async function setForUser(client: HttpClient, username: string, limits: L
   }
 }
 
-/**
- * Clears a limit of a user: `DELETE /api/user-limits/{user}/{name}`.
- *
- * @param limit a limit name, or `all`
- * @throws UserNotFound (69)
- */
+/** Clears one limit of a user, or `all`: `DELETE /api/user-limits/{user}/{name}`. Throws UserNotFound (69). */
 export async function clearForUser(client: HttpClient, username: string, limit: string): Promise<void> {
   try {
     await client.delete(path`/user-limits/${username}/${limit}`)
@@ -178,9 +160,8 @@ const findUnknownTerm = (error: unknown) =>
   HttpError.is(error, 400) ? /^Unrecognised terms \[(.*)\] in user-limits$/s.exec(error.reason)?.[1] : undefined
 
 /**
- * Returns the error for rejected user limits. rabbitmqctl reports all unknown limit names in one error, but the API takes
- * one limit per request, so each unknown one is sent in turn to collect the broker's messages. The broker rejects each of
- * these requests, so no limit changes.
+ * rabbitmqctl reports all unknown limit names in one error, but the API takes one limit per request, so each unknown
+ * one is sent in turn to collect the broker's messages. The broker rejects them all, so no limit changes.
  */
 async function combineUnknownLimitErrors(
   client: HttpClient,

@@ -16,16 +16,12 @@ import {noStatistics} from './statistics.js'
 import {nodeSupports} from './versions.js'
 import * as vhosts from './vhosts/index.js'
 
-/**
- * The errors after which it is unknown whether an object requested by name exists. `findOrList` then lists all objects of
- * its type instead.
- */
+/** After these errors, it is unknown whether an object exists. */
 const inconclusiveErrors = [HttpError, InvalidName, MissingFromApi, UnsupportedFeature, BrokerError, QueueUnavailable]
 
 /**
- * Fetches specific broker objects, such as queues, by calling `find` for each key. Calls `list` instead if there are more
- * than `maxNamedObjects` keys, or if `find` throws an error that leaves open whether its object exists, as for the name `..`
- * or a queue whose node is down.
+ * Calls `find` for each key, or `list` instead if there are more than `maxNamedObjects` keys or an error of `find`
+ * leaves open whether its object exists, as for the name `..` or a queue whose node is down.
  *
  * @param find returns `undefined` only for an object that is known not to exist
  * @returns the requested objects that exist, or the whole listing
@@ -70,11 +66,8 @@ export async function listNamedVhosts(
 }
 
 /**
- * Lists objects such as shovels in one virtual host, and falls back to the cluster-wide list after a 401, 403 or 404. That
- * list needs no permissions in the virtual host, and shows whether a 404 meant an unknown virtual host or a disabled plugin.
- *
- * @param list sends the request for one virtual host, or for all if it is called without an argument
- * @returns the listed objects. After the fallback, they include those of other virtual hosts.
+ * Lists objects such as shovels in one virtual host or, after a 401, 403 or 404, in all. The cluster-wide list needs no
+ * permissions in the virtual host, and shows whether a 404 meant an unknown virtual host or a disabled plugin.
  */
 export async function listInVhostOrAll<T>(
   vhost: string | undefined,

@@ -3,7 +3,6 @@ import type {HttpClient} from '../http/client.js'
 import {path} from '../http/path.js'
 import {noStatistics} from './statistics.js'
 
-/** The types of objects whose names `listNames` can list. Most are spelt as in the API's paths. */
 export type NameKind =
   | 'connections'
   | 'exchanges'
@@ -24,13 +23,11 @@ interface NamedObject {
   type?: string
 }
 
-/** The maximum number of names requested from a paginated endpoint. */
 const namePageSize = 500
 
 /**
- * Lists the names of the objects that start with a prefix: `GET /api/{kind}[/{vhost}]`, with streams from
- * `GET /api/queues/{vhost}` and shovels and upstreams from `GET /api/parameters/{component}/{vhost}`. Connections,
- * exchanges and queues are limited to one page of `namePageSize` names. Streams are selected from that page of queues.
+ * Lists the names that start with a prefix: `GET /api/{kind}[/{vhost}]` or `GET /api/parameters/{component}/{vhost}`.
+ * Connections, exchanges and queues are limited to one page, and streams are selected from that page of queues.
  */
 export async function listNames(client: HttpClient, kind: NameKind, vhost: string, prefix: string): Promise<string[]> {
   const objects = await fetchObjects(client, kind, vhost, prefix)

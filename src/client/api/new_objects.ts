@@ -6,29 +6,20 @@ interface NewObjects<List, Item> {
   initial: List
   list(): Promise<List>
   /**
-   * Selects the queues or connections in `listed` that have no statistics yet. The function must ignore objects created
-   * since the first listing (`initial`). Otherwise clients that keep creating them would prolong the wait in
-   * `awaitNewObjects`.
+   * Selects the objects that have no statistics yet. It must ignore those created since `initial`, or clients that keep
+   * creating them would prolong the wait.
    */
   selectPending(listed: List): Item[]
-  /**
-   * Fetches one queue or connection, and returns true if it exists but has no statistics yet. A thrown 404 counts as false.
-   */
+  /** Fetches one object, and returns whether it still has no statistics. A thrown 404 counts as false. */
   isPending(item: Item): Promise<boolean>
   intervalMs: number
   timeoutMs: number
 }
 
-/**
- * The maximum number of new queues or connections that are polled individually for their first statistics. A node collects
- * the statistics of all its objects at once, so a few are enough.
- */
+/** A node collects the statistics of all its objects at once, so polling a few is enough. */
 const maxPolledObjects = 8
 
-/**
- * The errors after which it is unknown whether a new queue or connection has statistics. `awaitNewObjects` then stops
- * polling single queues or connections, and requests the whole list again.
- */
+/** After these errors, it is unknown whether an object has statistics, so the whole list is requested again. */
 const inconclusiveErrors = [HttpError, InvalidName, UnexpectedResponse]
 
 /**

@@ -26,10 +26,7 @@ export async function findDefaultQueueType(client: HttpClient): Promise<string |
   return (await client.get<{default_queue_type?: string}>('/overview', query)).default_queue_type
 }
 
-/**
- * The most queues for which a listing counts as cheap. Listing this many queues takes a broker about as long as rmqctl
- * takes to start.
- */
+/** Listing this many queues takes a broker about as long as rmqctl takes to start. */
 const maxCheapQueueCount = 1000
 
 /** Whether the cluster is known to have so many queues that listing them is slow: `GET /api/overview`. */
@@ -42,10 +39,7 @@ export async function countObjects(client: HttpClient, kind: 'queues' | 'exchang
   return Number(totals?.[kind])
 }
 
-/**
- * The number of objects above which a cluster counts as large. A cluster-wide listing then approaches the broker's
- * request timeout (60 seconds) and rmqctl's limit on the response size (100 MB).
- */
+/** Above this, a cluster-wide listing approaches the broker's timeout (60 s) and rmqctl's size limit (100 MB). */
 const maxClusterWideObjects = 20_000
 
 /**
@@ -72,8 +66,8 @@ export interface ClusterTotals {
 }
 
 /**
- * The sampling interval, in seconds, that is requested for the message counts in `GET /api/overview`. The broker reports the
- * latest sample as the current count, so the 20-second interval of `trendQuery` would make the count up to 20 seconds old.
+ * In seconds. The broker reports the latest sample as the current count, so the 20-second interval of `trendQuery`
+ * would make the count up to 20 seconds old.
  */
 const totalsSampleInterval = 5
 

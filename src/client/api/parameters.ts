@@ -8,10 +8,7 @@ import * as policies from './policies/index.js'
 import {assertSupported} from './versions.js'
 import * as vhosts from './vhosts/index.js'
 
-/**
- * A runtime parameter of a virtual host, such as a shovel. The broker stores policies as parameters too, but serves them at
- * `/api/policies` instead.
- */
+/** A runtime parameter of a virtual host. Policies are stored as parameters too, but served at `/api/policies`. */
 export type Parameter = {
   vhost: string
   component: string
@@ -25,13 +22,10 @@ export type GlobalParameter = {
 }
 
 /**
- * Lists the runtime parameters of all virtual hosts visible to the user: `GET /api/parameters[/{component}]`. If a stored
- * value makes that response too large or too deeply nested to parse, each parameter is fetched with
- * `GET /api/parameters/{component}/{vhost}/{name}`.
+ * Lists the runtime parameters of all virtual hosts visible to the user: `GET /api/parameters[/{component}]`. If a
+ * stored value makes that response too large or too deeply nested to parse, they are fetched one by one.
  *
- * @param requiredVhosts the virtual hosts in which a parameter that cannot be parsed is an error; `undefined` for all. In
- *   other virtual hosts, such a parameter is omitted.
- * @param component such as `shovel`; by default, all components
+ * @param requiredVhosts by default, all. In other virtual hosts, an unreadable parameter is omitted.
  * @throws ToolError (69) with the path of a required parameter that is unreadable
  */
 export async function list(
@@ -72,9 +66,8 @@ export async function listInVhost(client: HttpClient, vhost: string, component?:
 }
 
 /**
- * Fetches a runtime parameter: `GET /api/parameters/{component}/{vhost}/{name}`.
+ * Fetches a runtime parameter, or `undefined` if there is none: `GET /api/parameters/{component}/{vhost}/{name}`.
  *
- * @returns `undefined` if the parameter does not exist
  * @throws VhostNotFound (65)
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
@@ -131,11 +124,8 @@ export const listGlobal = (client: HttpClient) =>
   client.list<GlobalParameter>('/global-parameters', {}, {name: 'string'})
 
 /**
- * Lists the global parameters whose names start with `prefix`: `GET /api/global-parameters`. If a stored value makes that
- * response too large or too deeply nested to parse, each parameter is fetched with `GET /api/global-parameters/{name}`.
- *
- * @returns the parameters. A `value` is replaced with `null` if it cannot be parsed, is nested more than 50 levels deep, or
- *   contains an object whose prototype a `__proto__` key has replaced.
+ * Lists the global parameters whose names start with `prefix`: `GET /api/global-parameters[/{name}]`. A `value` becomes
+ * `null` if it cannot be parsed, is nested more than 50 levels deep, or has a prototype replaced by a `__proto__` key.
  */
 export async function listGlobalByPrefix(client: HttpClient, prefix: string): Promise<GlobalParameter[]> {
   const all = await ifReadable(listGlobal(client))
@@ -152,9 +142,6 @@ export async function listGlobalByPrefix(client: HttpClient, prefix: string): Pr
 const ifReadable = <T>(request: Promise<T>) =>
   request.catch(ignoreError(UnexpectedResponse)).catch(ignoreError(TooLarge))
 
-/**
- * Whether a JSON value is nested at most 50 levels deep, and has no object whose prototype a `__proto__` key has replaced.
- */
 function isPlain(value: Json, depth = 0): boolean {
   if (!isObject(value) && !Array.isArray(value)) return true
   const hasOwnFields = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype
@@ -165,17 +152,10 @@ function isPlain(value: Json, depth = 0): boolean {
 export const setGlobal = (client: HttpClient, {name, value}: GlobalParameter) =>
   client.put(path`/global-parameters/${name}`, {value})
 
-/**
- * Deletes a global runtime parameter: `DELETE /api/global-parameters/{name}`.
- *
- * @throws ParameterNotFound (69)
- */
+/** Deletes a global runtime parameter: `DELETE /api/global-parameters/{name}`. Throws ParameterNotFound (69). */
 export async function clearGlobal(client: HttpClient, name: string): Promise<void> {
   await client.delete(path`/global-parameters/${name}`).catch(translateStatus({404: () => new ParameterNotFound(name)}))
 }
 
-/**
- * Checks that a virtual host exists and is accessible. No endpoint returns all parameters of a single virtual host, so
- * this lists its policies, which requires the same permission.
- */
+/** No endpoint returns all parameters of one virtual host, but listing its policies needs the same permission. */
 const assertVhostExists = (client: HttpClient, vhost: string) => policies.listInVhost(client, 'policies', vhost)

@@ -13,10 +13,7 @@ import * as session from './session/index.js'
 import {toListPath} from './vhosts/contents.js'
 import * as vhosts from './vhosts/index.js'
 
-/**
- * An item of `GET /api/shovels`. A static shovel has no virtual host. Source and destination are known only while the
- * shovel is running.
- */
+/** An item of `GET /api/shovels`. A static shovel has no `vhost`. Only a running one has a source and destination. */
 export interface Shovel {
   name: string
   vhost?: string
@@ -51,14 +48,11 @@ export interface Shovel {
   forwarded?: number
 }
 
-/** Why a shovel has terminated. */
 type Termination =
   | {cause: 'messageTooLarge'; messageBytes: number; maxBytes: number}
   | {cause: 'connectionCrashed' | 'channelClosed' | 'other'}
 
-/**
- * Classifies why a shovel has terminated, such as an oversized message or a closed channel, from the `reason` in its status.
- */
+/** Classifies the `reason` in the status of a terminated shovel. */
 export function parseTermination(reason: string): Termination {
   const [, size, limit] = /message size (\d+) is larger than (?:configured )?max size (\d+)/.exec(reason) ?? []
   if (limit !== undefined) return {cause: 'messageTooLarge', messageBytes: Number(size), maxBytes: Number(limit)}
@@ -66,10 +60,7 @@ export function parseTermination(reason: string): Termination {
   return {cause: reason.includes('noproc') ? 'channelClosed' : 'other'}
 }
 
-/**
- * Thrown when `GET /api/shovels` fails with 500 (exit code 69). If one shovel's termination reason is not UTF-8, the broker
- * cannot encode it as JSON, and the whole listing fails (seen on 4.2.5).
- */
+/** One termination reason that is not UTF-8 makes `GET /api/shovels` fail with 500 (seen on 4.2.5). */
 export class ShovelStatesUnavailable extends ToolError {
   constructor() {
     const detail = 'a shovel has probably crashed on a message with binary properties. The log of the broker names it.'
@@ -96,19 +87,16 @@ export async function listVerbatim(client: HttpClient, vhost?: string): Promise<
     )
 }
 
-/**
- * Lists the shovels of all nodes, with any message data cut from their termination reasons: `GET /api/shovels[/{vhost}]`.
- */
+/** Lists the shovels of all nodes, without message data in their `reason`: `GET /api/shovels[/{vhost}]`. */
 export async function list(client: HttpClient, vhost?: string): Promise<Shovel[]> {
   const statuses = await listVerbatim(client, vhost)
   return statuses.map((status) => (status.reason ? {...status, reason: withoutValues(String(status.reason))} : status))
 }
 
 /**
- * Lists the virtual hosts in which the user has no permissions: `GET /api/users/{user}/permissions` and
- * `GET /api/vhosts`. The user must be an administrator. `GET /api/shovels` omits the shovels of these virtual hosts.
+ * Lists the virtual hosts in which the user, who must be an administrator, has no permissions, so that
+ * `GET /api/shovels` omits their shovels: `GET /api/users/{user}/permissions` and `GET /api/vhosts`.
  *
- * @param onlyVhost the only virtual host to check; by default, all
  * @returns `undefined` for a user of an external authentication backend, such as OAuth 2
  */
 export async function listInaccessibleVhosts(client: HttpClient, onlyVhost?: string): Promise<string[] | undefined> {
@@ -151,14 +139,13 @@ export async function listUnstarted(
 
 type ShovelRef = Required<Pick<Shovel, 'vhost' | 'name'>>
 
-/** The value of a dynamic shovel's runtime parameter. */
 export type ShovelDefinition = JsonObject
 
 /** Returns the URI of a virtual host in the same cluster, with which a shovel needs no credentials. */
 export const toLocalUri = (vhost: string) => `amqp:///${encodeURIComponent(vhost)}`
 
 /**
- * Matches an AMQP URI. `URL` cannot be used, because it rejects a user without a host.
+ * `URL` cannot be used, because it rejects a user without a host.
  *
  * @see https://www.rabbitmq.com/docs/uri-spec
  */
@@ -166,10 +153,8 @@ const uriPattern =
   /^amqps?:\/\/(?:[^\s/?#@:]*(?::[^\s/?#@:]*)?@)?(?<address>(?:\[[\da-f:.]+\]|[\w.%-]*)(?::\d+)?)(?:\/(?<vhost>[^\s/?#]*))?(?:\?[^\s#]*)?$/i
 
 /**
- * Splits an AMQP URI into its virtual host and its `address` (host and port). The address is empty for a direct connection
- * within the cluster, as in `amqp:///orders`.
- *
- * @returns `undefined` if the URI is malformed
+ * Splits an AMQP URI into its virtual host and its `address` (host and port), or returns `undefined` if it is
+ * malformed. The address is empty for a direct connection within the cluster, as in `amqp:///orders`.
  */
 export function parseUri(uri: string): {address: string; vhost: string} | undefined {
   const {address, vhost = '/'} = uriPattern.exec(uri)?.groups ?? {}
@@ -177,12 +162,9 @@ export function parseUri(uri: string): {address: string; vhost: string} | undefi
 }
 
 /**
- * Creates a dynamic shovel: `PUT /api/parameters/shovel/{vhost}/{name}`. An existing shovel of that name is replaced.
- * If the broker rejects the shovel (400) or fails to start it (500), any shovel of that name is deleted.
- *
- * If the PUT is refused because an administrator lacks permissions in a virtual host that the shovel uses, the shovel
- * is imported with `POST /api/definitions`. That is only a fallback, because an import makes the broker garbage-collect
- * all its processes.
+ * Creates or replaces a dynamic shovel: `PUT /api/parameters/shovel/{vhost}/{name}`. If the broker rejects it (400) or
+ * fails to start it (500), any shovel of that name is deleted. `POST /api/definitions` is only a fallback for an
+ * administrator without permissions, because an import makes the broker garbage-collect all its processes.
  *
  * @throws ToolError (69) if the shovel plugin is disabled or the broker rejects the shovel
  * @throws UnknownOutcome if the response was lost and the shovel may have run already
@@ -212,17 +194,11 @@ export async function start(client: HttpClient, vhost: string, name: string, val
   }
 }
 
-/**
- * Whether a shovel was refused because the user has no access to a virtual host. 4.3 responds with 404 for the virtual
- * host in the path, and the shovel plugin with 400 for one in a URI.
- */
+/** 4.3 responds with 404 for the virtual host in the path, and the shovel plugin with 400 for one in a URI. */
 const lacksVhostAccess = (error: unknown) =>
   HttpError.is(error, 401, 403, 404) || (HttpError.is(error, 400) && error.reason.includes('may not connect to vhost'))
 
-/**
- * The advice for a crashed shovel supervisor. A long outage of one node can crash the shovel supervisors on the other nodes,
- * and RabbitMQ does not restart these supervisors (seen on 4.2.5).
- */
+/** A long outage of one node can crash the other nodes' shovel supervisors, which are not restarted (seen on 4.2.5). */
 const crashedSupervisorAdvice =
   'a shovel supervisor has crashed: restart the nodes one at a time, or disable and enable the shovel plugins on each.'
 
@@ -247,21 +223,14 @@ function explainRejection(reason: string): string {
   return `the broker rejected the shovel: ${reason.trim()}`
 }
 
-/**
- * Whether a dynamic shovel exists: `GET /api/parameters/shovel/{vhost}/{name}`. A shovel with a message limit deletes
- * itself when it finishes.
- */
+/** Whether a dynamic shovel exists: `GET /api/parameters/shovel/{vhost}/{name}`. */
 export async function isDefined(client: HttpClient, vhost: string, name: string): Promise<boolean> {
   const find = () => ignoreNotFound(client.get(path`/parameters/shovel/${vhost}/${name}`))
   // The broker looks a parameter up twice, and responds with 500 if a shovel deletes itself in between (3.10.8, 4.2.5).
   return (await find().catch(onStatus([500], find))) !== undefined
 }
 
-/**
- * Stops and deletes a dynamic shovel: `DELETE /api/parameters/shovel/{vhost}/{name}`.
- *
- * @throws ShovelNotFound (69)
- */
+/** Deletes a dynamic shovel: `DELETE /api/parameters/shovel/{vhost}/{name}`. Throws ShovelNotFound (69). */
 export async function remove(client: HttpClient, vhost: string, name: string): Promise<void> {
   // On 4.x `/shovels/vhost/{vhost}/{name}` responds with 204 to an unknown name, and restarts a shovel whose name
   // contains `/restart`.

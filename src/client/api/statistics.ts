@@ -16,18 +16,12 @@ export const resetAll = (client: HttpClient) => client.delete('/reset')
  */
 export const noStatistics = {disable_stats: 'true'} as const
 
-/**
- * Query parameters that bypass the statistics database, but keep the message counts of queues. Such a request takes a
- * tenth of the time of one with statistics.
- */
+/** Like `noStatistics`, but keeps the counts of queues. A request takes a tenth of the time of one with statistics. */
 export const queueTotalsOnly = {...noStatistics, enable_queue_totals: 'true'} as const
 
 /**
- * Whether management statistics are enabled on the node that serves the request. They are disabled in the plain Docker
- * image, for example. The result is not cached, because another node may serve the next request.
- *
- * Reading `disable_stats` from `GET /api/overview` is slow on a large broker, so users with the monitoring tag take a
- * shortcut:
+ * Whether the serving node has statistics enabled. The result is not cached, because the serving node may change.
+ * `disable_stats` in `GET /api/overview` is slow on a large broker, so users with the monitoring tag take a shortcut:
  * - Before 4.3, a request for a nonexistent channel (`GET /api/channels/none`) gets 404 only if statistics are enabled.
  *   The broker fails on this request for users without the tag (3.10.8 to 4.3.6).
  * - From 4.3 on, `GET /api/nodes` reports uptimes only if statistics are enabled.
@@ -46,9 +40,9 @@ export async function hasStatistics(client: HttpClient): Promise<boolean> {
 }
 
 /**
- * Whether the broker answers a request for statistics without a 500: `GET /api/nodes`, or `GET /api/overview` without
- * the monitoring tag. A node's statistics collector can terminate permanently while the node keeps running, which
- * causes the 500 (seen on 3.10.8). To test whether statistics are enabled, use `hasStatistics`.
+ * Whether a request for statistics succeeds without a 500: `GET /api/nodes`, or `GET /api/overview` without the
+ * monitoring tag. A node's statistics collector can terminate permanently while the node keeps running (seen on
+ * 3.10.8).
  */
 export async function areCollected(client: HttpClient): Promise<boolean> {
   const request = session.canMonitor(await session.whoami(client))
@@ -85,11 +79,10 @@ export async function withZeroRates<T extends {message_stats?: object}>(
 }
 
 /**
- * Checks that management statistics are enabled, with `hasStatistics`. Without them, most endpoints omit fields or whole
- * objects instead of failing, so call it before reporting that something is absent.
+ * Checks that statistics are enabled. Without them, most endpoints omit fields or whole objects instead of failing, so
+ * call it before reporting that something is absent.
  *
- * @param subject a noun phrase for the message, such as `connections`
- * @throws StatisticsDisabled (69)
+ * @throws StatisticsDisabled (69), which names `subject`, a noun phrase such as `connections`
  */
 export async function assertStatistics(client: HttpClient, subject: string): Promise<void> {
   if (!(await hasStatistics(client))) throw new StatisticsDisabled(subject)
@@ -108,10 +101,7 @@ export interface MetricDetails {
 export type MessageStats = Partial<Record<'publish' | 'deliver_get' | 'ack' | 'redeliver', number>> &
   Partial<Record<`${'publish' | 'deliver_get' | 'ack' | 'redeliver'}_details`, MetricDetails>>
 
-/**
- * Query parameters that request five minutes of queue lengths at 20-second intervals, and one minute of message rates at
- * 5-second intervals.
- */
+/** Requests the history of queue lengths and message rates. Ages and intervals are in seconds. */
 export const trendQuery = {lengths_age: '300', lengths_incr: '20', msg_rates_age: '60', msg_rates_incr: '5'}
 
 export const rateColumns = ['publish', 'deliver_get', 'ack', 'redeliver']

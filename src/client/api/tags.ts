@@ -5,12 +5,10 @@ import {nodeSupports} from './versions.js'
 /** The whitespace that the API trims from virtual host tags with Erlang's string:trim/1, as a character class. */
 const whitespace = String.raw`[\t-\r \x85\u200e\u200f\u2028\u2029]`
 
-/** Match a user tag or a virtual host tag that begins or ends with whitespace that the API would trim. */
 const outerWhitespacePatterns = {user: /^ | $/, vhost: new RegExp(`^${whitespace}|${whitespace}$`)}
 
 /**
- * Checks that the API would store tags unchanged. For a non-ASCII tag of a virtual host, that depends on the RabbitMQ
- * version: `GET /api/overview`.
+ * Checks that the API would store tags unchanged, which can depend on the version: `GET /api/overview`.
  *
  * @throws ToolError (65) for a tag that the API would trim or corrupt
  */

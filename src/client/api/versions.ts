@@ -24,9 +24,8 @@ interface ClusterInfo {
 }
 
 /**
- * Lists the distinct RabbitMQ versions of the running nodes, the oldest first: `GET /api/overview` and
- * `GET /api/nodes`. Without statistics or the monitoring tag, only the version of the serving node is known. Cached per
- * client.
+ * Lists the distinct versions of the running nodes, the oldest first: `GET /api/overview` and `GET /api/nodes`
+ * (cached). Without statistics or the monitoring tag, only the version of the serving node is known.
  */
 export const list = async (client: HttpClient): Promise<string[]> => (await getClusterInfo(client)).versions
 
@@ -34,10 +33,7 @@ export const list = async (client: HttpClient): Promise<string[]> => (await getC
 export const countNodes = async (client: HttpClient): Promise<number | undefined> =>
   (await getClusterInfo(client)).nodeCount || undefined
 
-/**
- * Whether a plugin may be running on any node: `GET /api/nodes` (cached). Also true if the API does not report the running
- * plugins, as without statistics or the monitoring tag.
- */
+/** Whether a plugin runs on any node, or the API does not report the plugins: `GET /api/nodes` (cached). */
 export async function mayRunPlugin(client: HttpClient, name: string): Promise<boolean> {
   const {applications} = await getClusterInfo(client)
   return applications.size === 0 || applications.has(name)
@@ -61,10 +57,7 @@ async function fetchClusterInfo(client: HttpClient): Promise<ClusterInfo> {
   }
 }
 
-/**
- * Whether all running nodes have a capability: `GET /api/overview` and `GET /api/nodes` (cached). Without statistics or
- * the monitoring tag, only the serving node is checked.
- */
+/** Whether all versions that `list` finds have a capability: `GET /api/overview` and `GET /api/nodes` (cached). */
 export const clusterSupports = async (client: HttpClient, capability: Capability): Promise<boolean> =>
   supports(await list(client), capability)
 
@@ -76,9 +69,8 @@ export const nodeSupports = async (client: HttpClient, capability: Capability): 
   supports((await overview.get(client)).rabbitmq_version, capability)
 
 /**
- * Checks that all running nodes have the features: `GET /api/overview` and `GET /api/nodes` (cached), unless `names` is
- * empty. Call it before a change that an older broker would accept and ignore. Without statistics or the monitoring
- * tag, only the serving node is checked.
+ * Checks that all versions that `list` finds have the features: `GET /api/overview` and `GET /api/nodes` (cached). Call
+ * it before a change that an older broker would accept and ignore.
  *
  * @throws UnsupportedFeature or MissingFromApi (69), which names the version that has the feature
  */

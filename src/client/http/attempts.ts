@@ -4,27 +4,17 @@ import type {HttpRequest} from './endpoint.js'
 import type {Guard} from './guards.js'
 import {isFailedLogin, type RequestAttempt} from './response.js'
 
-/**
- * A precondition check that runs before each write request (see `HttpClient.withGuard`), with a record of whether a
- * write has passed it yet.
- */
 export interface GuardState {
   guard: Guard
-  /**
-   * The first write request that `guard` has let through and that may have changed the broker. For all later writes, `guard`
-   * is called with `hasWritten` set to true.
-   */
+  /** The first write that `guard` has let through and that may have taken effect. Later ones get `hasWritten`. */
   firstWrite?: HttpRequest
 }
 
 interface AttemptOptions {
   delays: RetryDelays
-  /** The precondition checks, such as that a queue is still empty, to run in order before each attempt to send a write. */
+  /** The checks to run in order before each attempt, such as that a queue is still empty. */
   guards?: readonly GuardState[] | undefined
-  /**
-   * The write requests that the broker may be applying right now (`ChangeTracker.inFlight`). If the command is
-   * interrupted, it reports their outcome as unknown.
-   */
+  /** The set `ChangeTracker.inFlight`. */
   inFlight?: Set<HttpRequest>
 }
 
@@ -34,10 +24,7 @@ const refusalStatuses = [401, 403, 404, 429]
 const mayHaveTakenEffect = (attempt: RequestAttempt) =>
   attempt.response ? !refusalStatuses.includes(attempt.response.status) : attempt.wasSent
 
-/**
- * Returns a copy of a write request that runs its guards (precondition checks) before each attempt, and records the time
- * between attempts.
- */
+/** Returns a copy of a write that runs its guards before each attempt, and records the time between attempts. */
 export function observeAttempts(original: HttpRequest, {delays, guards = [], inFlight}: AttemptOptions): HttpRequest {
   let previousAttemptAt: number | undefined
   let isUncertain = false

@@ -2,18 +2,13 @@ import {ConfigError} from '../../lib/errors.js'
 import {formatDateTime} from '../../lib/numbers.js'
 
 /**
- * A username and password, or an OAuth 2 token. `source` says where the password or token came from, such as a flag or
- * a Kubernetes Secret, for error messages. It is absent for a password entered at a prompt and for the default
- * password. `renewal` says how to get a new token, with its final punctuation.
+ * `source` tells error messages where the secret came from, and is absent for a prompted or the default password.
+ * `renewal` says how to get a new token, with its final punctuation.
  */
 export type Credentials =
   {username: string; password: string; source?: string} | {token: string; source: string; renewal?: string}
 
-/**
- * Returns the value of the `Authorization` header: `Bearer` for a token, otherwise `Basic`.
- *
- * @throws ConfigError (78) if the username contains a colon, which basic authentication cannot represent
- */
+/** Returns the `Authorization` header. Throws a ConfigError (78) for a colon in the username, which `Basic` forbids. */
 export function authorizationHeader(credentials: Credentials): string {
   if ('token' in credentials) return `Bearer ${credentials.token}`
   if (credentials.username.includes(':'))
@@ -21,12 +16,7 @@ export function authorizationHeader(credentials: Credentials): string {
   return toBasicCredentials(credentials)
 }
 
-/**
- * Checks that an OAuth 2 token can be sent in an HTTP header, and returns the token unchanged.
- *
- * @param source the flag, environment variable or profile key that supplied the token, for the error message
- * @throws ConfigError (78) if the token is empty or has a character other than visible ASCII
- */
+/** Returns an OAuth 2 token from `source`, or throws a ConfigError (78) if it cannot be sent in an HTTP header. */
 export function validateToken(text: string, source: string): string {
   if (/^[\x21-\x7e]+$/.test(text)) return text
   throw new ConfigError(`The token of ${source} is empty or has invalid characters.`)

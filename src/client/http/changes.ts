@@ -6,17 +6,14 @@ export class ChangeTracker {
   completedCount = 0
   /** The total number of changes, if the command knows it in advance. */
   expectedCount: number | undefined
-  /**
-   * The number of writes that have succeeded or may have taken effect (an unknown outcome or a 500), less those that
-   * rmqctl has undone, as after a failed queue replacement.
-   */
+  /** The writes that have succeeded or may have taken effect, less those that rmqctl has undone. */
   effectiveCount = 0
   /**
    * The writes that the broker may be applying right now. A write that is held back because of a rate limiter (429) is not
    * among them.
    */
   readonly inFlight = new Set<HttpRequest>()
-  /** The exchanges, such as `orders.rmqctl`, that the command has created to deliver messages, and not reported yet. */
+  /** The lasting exchanges that the command has created, and not reported yet. */
   readonly lastingExchanges: string[] = []
   /** Called once, before the first change is sent. */
   beforeFirstChange = () => {}
@@ -27,21 +24,13 @@ export class ChangeTracker {
     return this.completedCount > 0 || this.effectiveCount > 0 || this.inFlight.size > 0
   }
 
-  /**
-   * Subtracts one write from the counts. Call it if the broker reported success but did nothing, as when it skips a
-   * definitions import.
-   */
+  /** Subtracts a write for which the broker reported success but did nothing, as when it skips an import. */
   discardIgnored(): void {
     this.completedCount--
     this.effectiveCount--
   }
 
-  /**
-   * Runs one write and returns its result. A success increases `completedCount` and `effectiveCount`. An unknown outcome or
-   * a 500 increases only `effectiveCount`.
-   *
-   * @param send sends `request`, and must add it to `inFlight` as soon as the broker may have received it
-   */
+  /** Runs and counts one write. `send` must add `request` to `inFlight` as soon as the broker may have received it. */
   async track<T>(request: HttpRequest, send: () => Promise<T>): Promise<T> {
     if (this.#isFirstChange) this.beforeFirstChange()
     this.#isFirstChange = false

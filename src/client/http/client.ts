@@ -18,24 +18,20 @@ import {StatisticsWait} from './statistics_wait.js'
 import {omitUnrequestedFields, type ResponseShape, validateList, validateObject} from './validate.js'
 import {type ChangeOptions, Writer, type WriterOptions} from './writer.js'
 
-/** The node that serves the requests. Users without the monitoring tag do not see its name. */
+/** Users without the monitoring tag do not see the name of the serving node. */
 export interface ServingNode {
   node: string
   rabbitmq_version: string
 }
 
 /**
- * A function that vets each `put`, `post` and `delete`, for example to prevent locking out the last administrator. If the
- * function throws, the request is not sent.
+ * Vets each write, for example against locking out the last administrator, and throws to prevent it.
  *
  * @returns a warning to show if the change succeeds
  */
 export type ChangeCheck = (client: HttpClient, request: ChangeRequest) => Promise<string | undefined>
 
-/**
- * The settings that a derived `HttpClient`, such as one from `withCredentials`, can change while it shares the connections
- * and deadline of the original.
- */
+/** The settings that a derived client can change while it shares the connections and deadline of the original. */
 interface ClientOverrides extends SenderOptions, ReaderOptions, WriterOptions {
   checkChange?: ChangeCheck | undefined
 }
@@ -53,10 +49,7 @@ const createStatisticsWait = ({waitsForStatistics}: SharedClientOptions) =>
  * A request passes through a Reader or a Writer, the Sender (errors), the Failover (retries) and an Endpoint (one URL).
  */
 export class HttpClient {
-  /**
-   * The original client if this one comes from `withGuard`, and otherwise this client. Caches use it as their key, so that
-   * both share their entries.
-   */
+  /** The original client if this one comes from `withGuard`, or else this one. Caches use it as their key. */
   readonly unguarded: HttpClient
   readonly #failover: Failover
   readonly #overrides: ClientOverrides
@@ -82,7 +75,6 @@ export class HttpClient {
     })
   }
 
-  /** The tracker of the write requests that are completed or in flight. */
   get changes(): ChangeTracker {
     return this.#failover.changes
   }
@@ -92,11 +84,7 @@ export class HttpClient {
     return this.#failover.recentRequests
   }
 
-  /**
-   * The time left of the timeout, or infinity.
-   *
-   * @throws TimedOut (75) if the timeout has expired
-   */
+  /** The time left of the timeout, or infinity. Throws TimedOut (75) if it has expired. */
   get remainingMs(): number {
     return this.#failover.checkDeadline()
   }
@@ -106,9 +94,7 @@ export class HttpClient {
     return this.#failover.delays
   }
 
-  /**
-   * The estimated round-trip time: the fastest response time of the current endpoint, or infinity before its first response.
-   */
+  /** The fastest response time of the current endpoint, or infinity before its first response. */
   get latencyMs(): number {
     return this.#failover.current.latencyMs
   }
@@ -153,12 +139,7 @@ export class HttpClient {
     return this.#servingNode
   }
 
-  /**
-   * Runs `wait`, and tells the user what it waits for if that takes long.
-   *
-   * @param subject completes "Waiting for …". A function may return '' to hide the notice, for example while the work is
-   *   advancing.
-   */
+  /** Runs `wait`, and shows "Waiting for `subject`" if that takes long. A function may return '' to hide the notice. */
   waitFor<T>(subject: string | (() => string), wait: () => Promise<T>): Promise<T> {
     const describe = () => {
       const text = typeof subject === 'string' ? subject : subject()
@@ -168,22 +149,14 @@ export class HttpClient {
   }
 
   /**
-   * If the setting `wait_for_statistics` is on, waits until the statistics include everything that happened before the
-   * command. It waits at most once, and not after the command has begun to write. `get` and `list` call it if a
-   * requested field comes from the statistics.
-   *
-   * @returns whether it has waited
+   * If `wait_for_statistics` is on, waits until the statistics include everything from before the command, and returns
+   * whether it has waited. It waits at most once, and not after a write. `get` and `list` call it when they need to.
    */
   async awaitStatistics(): Promise<boolean> {
     return this.#overrides.statisticsWait?.run(this) ?? false
   }
 
-  /**
-   * Waits for a fixed time, and tells the user why if that takes long.
-   *
-   * @param subject completes "Waiting for …"
-   * @throws ToolError (75) at once, if the timeout would expire first
-   */
+  /** Like `waitFor`, for a fixed time. Throws a ToolError (75) at once if the timeout would expire first. */
   async pause(subject: string, durationMs: number): Promise<void> {
     if (this.remainingMs <= durationMs)
       throw new ToolError(
@@ -193,7 +166,6 @@ export class HttpClient {
     await this.waitFor(subject, () => this.#failover.backOff(durationMs))
   }
 
-  /** Passes a warning to the `onWarning` hook. */
   warn(warning: string): void {
     this.#failover.hooks.onWarning?.(warning)
   }
@@ -210,13 +182,9 @@ export class HttpClient {
   }
 
   /**
-   * Sends a GET request and returns the JSON array of objects in the response.
+   * Like `get`, for a JSON array of objects that each have `shape`.
    *
-   * @param shape the fields of each object that the caller relies on. Fields that `query.columns` excludes are not
-   *   validated.
-   * @param isPlaceholder selects array elements to drop before validation, such as the empty entry that the broker returns
-   *   for a virtual host deleted during the request
-   * @throws UnexpectedResponse (69) if the body is not an array of objects of that shape
+   * @param isPlaceholder selects elements to drop before validation, such as that of a virtual host just deleted
    */
   async list<T>(
     path: string,
@@ -229,11 +197,7 @@ export class HttpClient {
     return validateList(items, omitUnrequestedFields(shape, query), source)
   }
 
-  /**
-   * Sends a GET request and returns the response body as text.
-   *
-   * @throws ToolError (69) if the content type is not `text/plain`
-   */
+  /** Sends a GET request and returns the body. Throws a ToolError (69) if it is not `text/plain`. */
   async getText(path: string): Promise<string> {
     const request = {method: 'GET', path: `/api${path}`} as const
     const response = await this.#sender.send(request)
@@ -246,10 +210,7 @@ export class HttpClient {
     return (await this.#sender.send({method: 'GET', path})).text
   }
 
-  /**
-   * Sends a PUT request with a JSON body and returns the status: 201 if the object was created, 204 if it already
-   * existed. `post` and `delete` also return the status.
-   */
+  /** Returns the status, as `post` and `delete` do: 201 if the object was created, 204 if it already existed. */
   put = (path: string, body: unknown, options?: ChangeOptions): Promise<number> =>
     this.#sendChange('PUT', path, body, options)
 
@@ -259,12 +220,7 @@ export class HttpClient {
   delete = (path: string, {body, ...options}: ChangeOptions & {body?: unknown} = {}) =>
     this.#sendChange('DELETE', path, body, options)
 
-  /**
-   * Sends a mutating POST request and parses the response body. The request is not retried if the response is lost.
-   *
-   * @returns the body as `value`, which is `undefined` if it is empty, and a `source` that identifies the request in
-   *   error messages
-   */
+  /** Sends a mutating POST request, which is not retried if the response is lost. An empty body gives no `value`. */
   async postAndRead(path: string, body: unknown): Promise<ParsedBody> {
     return this.#writer.sendChangeAndRead({method: 'POST', path: `/api${path}`, body: await stringify(body)})
   }
@@ -302,18 +258,14 @@ export class HttpClient {
     return new HttpClient(this.#failover, {...this.#overrides, credentials})
   }
 
-  /**
-   * Returns a client that runs a check (`guard`) before each attempt of a write, after the guards of this client. It
-   * shares this client's connections and deadline.
-   */
+  /** Returns a client that runs `guard` before each attempt of a write, after the guards of this client. */
   withGuard(guard: Guard): HttpClient {
     const guards = [...(this.#overrides.guards ?? []), {guard}]
     return new HttpClient(this.#failover, {...this.#overrides, guards}, this.unguarded)
   }
 
   /**
-   * Returns a client whose `get` and `list` throw NoResponse if the response does not begin within `ms` of sending the
-   * request. It shares this client's connections and deadline.
+   * Returns a client whose `get` and `list` throw NoResponse if the response does not begin within `ms`.
    *
    * @param fetchExtraMs is called once `ms` have passed, and returns how much longer to wait
    */
@@ -322,8 +274,7 @@ export class HttpClient {
   }
 
   /**
-   * Returns a client that caches the responses to GET requests whose path matches `paths`. Clients derived from it share the
-   * cache.
+   * Returns a client that caches GET responses, in a cache that the clients derived from it share.
    *
    * @param paths matched against the whole path, including `/api` and the query string
    */
@@ -331,10 +282,7 @@ export class HttpClient {
     return new HttpClient(this.#failover, {...this.#overrides, cache: {paths, responses: new Map()}})
   }
 
-  /**
-   * Returns a client for another command. It shares this client's connections, but has its own deadline and change
-   * tracker.
-   */
+  /** Returns a client for another command, with the same connections but its own deadline and change tracker. */
   withOptions(options: SharedClientOptions): HttpClient {
     return new HttpClient(this.#failover.withOptions(options), {
       ...this.#overrides,
@@ -343,8 +291,7 @@ export class HttpClient {
   }
 
   /**
-   * Returns a client that shares this client's connections, but has its own deadline and change tracker. It does not
-   * wait for statistics.
+   * Returns a client with the same connections but its own deadline and change tracker, which never awaits statistics.
    *
    * @param timeout seconds for all requests together, counted from the first one
    */
@@ -392,10 +339,6 @@ export class HttpClient {
     return this.#sendChecked(request, {method, path, body}, outcomeIfLost)
   }
 
-  /**
-   * Sends a write after the client's `ChangeCheck` has vetted it, for example against locking out the last administrator. If
-   * the check returns a warning, shows it once the write has succeeded.
-   */
   async #sendChecked(request: HttpRequest, change: ChangeRequest, outcomeIfLost: ChangeOptions['outcomeIfLost']) {
     let warning: string | undefined
     const guard = await runCheck(this, async () => {

@@ -15,11 +15,9 @@ export interface ConnectionErrorContext {
   tunnelFailure?: string | undefined
   /** The method and path of the request, such as `GET /api/queues`. */
   requestLine?: string
-  /** Whether the endpoint has responded to an earlier request. */
   hasRespondedBefore: boolean
   /** Whether the request may have been sent. */
   wasSent: boolean
-  /** Whether the response headers have arrived. */
   hasHeaders: boolean
   /** The limits in effect, which error messages quote. */
   limits: Omit<ConnectionLimits, 'maxSockets'>
@@ -48,9 +46,8 @@ export function findErrorCode(error: unknown): string | undefined {
 }
 
 /**
- * Translates a connection error into a ToolError with advice for the user: TimedOut (75) for a timeout, ConfigError
- * (78) for a certificate or proxy authentication problem, and exit code 69 otherwise. Errors without a code and
- * programming errors are returned unchanged.
+ * Translates a connection error into TimedOut (75), ConfigError (78) for a certificate or proxy authentication problem,
+ * or another ToolError (69). Errors without a code and programming errors are returned unchanged.
  */
 export function translateConnectionError(error: unknown, context: ConnectionErrorContext): unknown {
   const code = findErrorCode(error)
@@ -84,10 +81,7 @@ export const proxyAuthError = (proxy: ForwardProxy, options?: ErrorOptions): Con
     options,
   )
 
-/**
- * Translates the failure of a forward proxy into a ToolError. Returns `undefined` if the error does not show that the
- * proxy is the cause.
- */
+/** Returns `undefined` if the error does not show that the proxy is the cause. */
 function translateProxyError(
   cause: Error,
   code: string,
@@ -110,10 +104,7 @@ function translateProxyError(
   return unavailableError(cause, summary, 'check --proxy, HTTP_PROXY and HTTPS_PROXY.')
 }
 
-/**
- * The advice for a connection that is refused or closed before the endpoint has ever responded. Docker accepts
- * connections to a published port at once, and closes them until the broker listens.
- */
+/** Docker accepts connections to a published port at once, and closes them until the broker listens. */
 const bootingHint = 'if the broker is still booting, wait for it with await_startup.'
 
 const stoppedHint =
@@ -163,10 +154,7 @@ function notHttpError(cause: SocketError, {url, label}: ConnectionErrorContext):
 const clientCertificateCodes =
   /ALERT_(CERTIFICATE_REQUIRED|BAD_CERTIFICATE|CERTIFICATE_UNKNOWN|CERTIFICATE_EXPIRED|CERTIFICATE_REVOKED|UNKNOWN_CA|UNSUPPORTED_CERTIFICATE|ACCESS_DENIED|HANDSHAKE_FAILURE)/
 
-/**
- * Translates a TLS or certificate error into a ToolError, or returns `undefined`. The order of the tests matters: the
- * last pattern also matches most of the other codes.
- */
+/** The order of the tests matters: the last pattern also matches most of the other codes. */
 function translateTlsError(cause: SocketError, code: string, {url, label}: ConnectionErrorContext) {
   const certificate = `The certificate of ${label}`
   if (/^(ERR_SSL_WRONG_VERSION_NUMBER|ERR_SSL_PACKET_LENGTH_TOO_LONG|ERR_SSL_HTTP_REQUEST|EPROTO)$/.test(code)) {

@@ -2,10 +2,7 @@ import {clock} from '../../lib/clock.js'
 
 /** The time available to one request. */
 export interface TimeBudget {
-  /**
-   * The part of `remainingMs` that the request may spend on the current URL; the rest is reserved for failing over to
-   * others.
-   */
+  /** The part of `remainingMs` that the request may spend on the current URL. */
   endpointMs: number
   /** What is left of --timeout. It must cover the current URL and all URLs that the request may still fail over to. */
   remainingMs: number
@@ -20,25 +17,16 @@ export interface ResponseTimeout {
   fetchExtraMs?: (() => Promise<number>) | undefined
 }
 
-/**
- * Reduces the time available to a request by the time elapsed since `startMs`, a value of `clock.now()`. Returns `undefined`
- * if `budget` is, which means that there is no timeout.
- */
+/** Reduces a budget by the time elapsed since `startMs`, a value of `clock.now()`. */
 export function subtractElapsed(startMs: number, budget: TimeBudget | undefined): TimeBudget | undefined {
   const elapsedMs = clock.now() - startMs
   return budget && {...budget, endpointMs: budget.endpointMs - elapsedMs, remainingMs: budget.remainingMs - elapsedMs}
 }
 
-/**
- * Calls `onExpire` when a request has used up its time budget, if it has one, or exceeds the limit set with
- * `limitResponse`.
- */
+/** Calls `onExpire` when a request has used up its budget, if it has one, or the limit of `limitResponse`. */
 export class Deadline {
   isExpired = false
-  /**
-   * The duration that a timeout error quotes: this URL's share of --timeout if time is reserved for failover, or else the
-   * full --timeout. It is 0 without a timeout.
-   */
+  /** The duration that a timeout error quotes: this URL's share of --timeout, all of it, or 0 without a timeout. */
   limitMs: number
   /** Whether the deadline has expired because the response did not begin in time; see `limitResponse`. */
   isResponseOverdue = false
@@ -55,9 +43,7 @@ export class Deadline {
     if (budget) this.#schedule(budget.endpointMs)
   }
 
-  /**
-   * Gives the request all that remains of --timeout, including the time that was reserved for failing over to other URLs.
-   */
+  /** Gives the request all that remains of --timeout, including the time that was reserved for failover. */
   extend(): void {
     if (!this.#budget || this.#cancel === undefined) return
     this.limitMs = this.#budget.totalMs
@@ -65,8 +51,7 @@ export class Deadline {
   }
 
   /**
-   * Limits the wait for the response to begin, in addition to the request's overall time budget. The deadline expires unless
-   * `endResponseLimit` is called in time.
+   * Also limits the wait for the response to begin. The deadline expires unless `endResponseLimit` is called in time.
    */
   limitResponse({ms, fetchExtraMs}: ResponseTimeout): void {
     if (this.#hasResponse) return

@@ -18,11 +18,8 @@ interface Probe extends RequestLine {
 const slashProbe: Probe = {method: 'GET', path: '/api/whoami%2F', status: 400}
 
 /**
- * Pairs each form of encoded slash with a test request (probe) that shows whether a reverse proxy alters it.
- *
  * If the path of a probe arrives unaltered, RabbitMQ takes it for a static file, and responds with 400 for `%2F` and
- * 404 for `%252F`. An altered path gets another status: for example, `/api/whoami%2F` decoded to `/api/whoami/` gets
- * 200.
+ * 404 for `%252F`. An altered path gets another status: for example, `/api/whoami/` gets 200.
  */
 const probes: ReadonlyArray<readonly [part: RegExp, probe: Probe]> = [
   [/%2F/, slashProbe],
@@ -30,10 +27,7 @@ const probes: ReadonlyArray<readonly [part: RegExp, probe: Probe]> = [
   [/%252F/i, {method: 'GET', path: '/api/whoami%252F', status: 404}],
 ]
 
-/**
- * Returns the test requests (probes) that show whether a reverse proxy would rewrite a request's path to that of another
- * object. The array is empty if the path contains no encoded slash.
- */
+/** Returns the probes that show whether a reverse proxy would rewrite a request's path to that of another object. */
 export function findProbes({path}: RequestLine): Probe[] {
   const [pathname = ''] = path.split('?', 1)
   return probes.filter(([pattern]) => pattern.test(pathname)).map(([, probe]) => probe)
@@ -42,12 +36,10 @@ export function findProbes({path}: RequestLine): Probe[] {
 type SendProbe = (request: Omit<Probe, 'status'>) => Promise<RequestAttempt>
 
 /**
- * Tests whether an encoded slash reaches the broker: sends a probe request, and any further requests that are needed to
- * interpret its response.
+ * Tests whether an encoded slash reaches the broker unaltered.
  *
  * @param label the URL and any proxy, for error messages
- * @returns `undefined` if the probe's path has reached the broker unaltered. Otherwise returns a failed attempt, which
- *   becomes the result of the API request that needed the encoded slash.
+ * @returns `undefined` if it does, or else a failed attempt, which becomes the result of the request that needed it
  */
 export async function runProbe(probe: Probe, send: SendProbe, label: string): Promise<RequestAttempt | undefined> {
   const {response, error} = await send(probe)
@@ -65,10 +57,6 @@ export async function runProbe(probe: Probe, send: SendProbe, label: string): Pr
   return findProbeFailure(probe, response, label)
 }
 
-/**
- * Interprets the response to a `Probe`, which tests whether a reverse proxy alters encoded slashes. Returns `undefined` if
- * it has the expected `probe.status` and is not HTML, and otherwise a failed attempt that gives the cause.
- */
 function findProbeFailure(probe: Probe, response: HttpResponse, label: string): RequestAttempt | undefined {
   const {status} = response
   if (status === probe.status && !isHtml(response)) return undefined
@@ -80,24 +68,18 @@ function findProbeFailure(probe: Probe, response: HttpResponse, label: string): 
 
 const notSent = (error: unknown): RequestAttempt => ({error, wasSent: false})
 
-/**
- * A second test of whether a reverse proxy passes on `%2F`, for when the response to a `Probe` is ambiguous. It reads an
- * exchange that every broker predeclares in the virtual host `/`.
- */
+/** A second test of `%2F`, for an ambiguous response to a probe. Every broker predeclares this exchange. */
 const amqDirectRequest = {method: 'GET', path: '/api/exchanges/%2F/amq.direct'} as const
 
 /**
- * Whether a response is a 400 without RabbitMQ's headers. Either a reverse proxy such as Traefik has rejected an encoded
- * slash, or it has stripped the headers from the broker's own 400. `amqDirectRequest`, which the broker never answers with
- * 400, tells the two apart.
+ * Either a reverse proxy such as Traefik has rejected an encoded slash, or it has stripped the headers from the
+ * broker's own 400. `amqDirectRequest`, which the broker never answers with 400, tells the two apart.
  */
 const mayBeRejection = (response: HttpResponse): boolean => response.status === 400 && !hasBrokerHeaders(response)
 
 /**
- * Determines why the response to a test request with an encoded slash (`Probe`) does not seem to come from RabbitMQ,
- * using `GET /api/whoami` and `GET /api/exchanges/%2F/amq.direct`.
+ * Determines why the response to a probe does not seem to come from RabbitMQ.
  *
- * @param send sends one test request, and resolves to `undefined` if there is no response
  * @returns `stopping` if `GET /api/whoami` fails too (as on a node that is shutting down), `blocked` if a reverse proxy
  *   allows only some paths, or `kept` if encoded slashes arrive intact after all: the broker is LavinMQ, or a reverse
  *   proxy only hides the headers of the broker
@@ -119,10 +101,6 @@ async function diagnoseProbeFailure(
   return exchangeResponse?.status === 200 && /"name": ?"amq\.direct"/.test(exchangeResponse.text) ? 'kept' : 'blocked'
 }
 
-/**
- * Creates the error for a reverse proxy that responds with 403 or 404 to a test request with an encoded slash, instead of
- * forwarding it.
- */
 const blockedPathError = (label: string, {path}: Probe, {status}: HttpResponse): ConfigError =>
   new ConfigError({
     summary: `${label} returned ${status} for GET ${path}, so paths with an encoded slash do not reach the broker, and nothing in the virtual host "/" can be read`,
@@ -130,7 +108,6 @@ const blockedPathError = (label: string, {path}: Probe, {status}: HttpResponse):
       'configure the reverse proxy to forward all paths under /api, or use a URL that reaches the broker directly.',
   })
 
-/** Creates the error for a reverse proxy that responds to every encoded slash with 400. */
 const rejectedPathError = (label: string): ConfigError =>
   new ConfigError({
     summary: `the reverse proxy at ${label} rejects encoded slashes in paths (400), so nothing in the virtual host "/" and no name with a slash can be reached`,
@@ -139,7 +116,6 @@ const rejectedPathError = (label: string): ConfigError =>
       'or use a URL that reaches the broker directly.',
   })
 
-/** Creates the error for a reverse proxy that decodes or merges encoded slashes. */
 const alteredPathError = (label: string): ConfigError =>
   new ConfigError({
     summary: `the reverse proxy at ${label} alters encoded slashes in paths, so nothing in the virtual host "/" and no name with a slash can be reached`,

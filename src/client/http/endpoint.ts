@@ -16,10 +16,7 @@ import {limitHeapGrowth} from './response_size.js'
 import {type RequestCallbacks, roundTrip} from './round_trip.js'
 import {createPool} from './transport.js'
 
-/**
- * The default pool size, timeouts and response size for one management URL. Responses are limited to 100 MB because parsed
- * JSON takes several times the memory of its text.
- */
+/** Responses are limited to 100 MB because parsed JSON takes several times the memory of its text. */
 export const defaultLimits: ConnectionLimits = {
   maxSockets: 8,
   connectMs: 10_000,
@@ -28,9 +25,8 @@ export const defaultLimits: ConnectionLimits = {
 }
 
 /**
- * If a request fails after waiting this long for a response, a server-side timeout is taken to be the cause. RabbitMQ closes
- * the connection if it has not answered within 60 seconds, but keeps working on the request. Many reverse proxies also give
- * up after 60 seconds. The value is two seconds lower, to allow for imprecise timers.
+ * RabbitMQ closes the connection if it has not answered within 60 seconds, but keeps working on the request. Many
+ * reverse proxies also give up after 60 seconds. The value is two seconds lower, to allow for imprecise timers.
  */
 const overdueMs = 58_000
 
@@ -43,25 +39,14 @@ export interface HttpRequest {
   headers?: Record<string, string>
   /** The serialised JSON body. */
   body?: string | undefined
-  /**
-   * Receives the bytes of the response body after any decompression, for `HttpClient.sendRaw`. If it is set, the
-   * response has `bytes`.
-   */
+  /** Receives the decompressed bytes of the response body. If it is set, the response has `bytes`. */
   onRawBody?: (bytes: Buffer) => void
-  /** How long to wait for the response to begin. See `HttpClient.withResponseTimeout`. */
   responseTimeout?: ResponseTimeout | undefined
   /** The number of retries after a 429. `Failover.send` sets it to the client's `retries`. */
   retries?: number | undefined
-  /**
-   * The URLs that have already refused the login for this write request. After a refused login, a write is resent at
-   * most once per URL. The set is kept with the request, so that this limit also holds if the write is restarted after
-   * an `OutdatedCheck` error.
-   */
+  /** The URLs that have refused the login for this write. It is resent once per URL, even after an `OutdatedCheck`. */
   refusingUrls?: ReadonlySet<string>
-  /**
-   * A function that runs around each attempt to send the request, and must call `attempt` to send it. Writes use it to check
-   * their preconditions at the last moment, after any wait for a rate limiter.
-   */
+  /** Runs around each attempt, so that a write can check its preconditions after any wait for a rate limiter. */
   intercept?: (attempt: () => Promise<RequestAttempt>) => Promise<RequestAttempt>
 }
 
@@ -72,7 +57,6 @@ class AttemptProgress {
   sentAtMs = Number.POSITIVE_INFINITY
   hasHeaders = false
 
-  /** @param hasRespondedBefore whether the endpoint has responded to an earlier request */
   constructor(
     readonly request: HttpRequest,
     budget: TimeBudget | undefined,
@@ -117,10 +101,7 @@ export class Endpoint {
   latencyMs = Number.POSITIVE_INFINITY
   /** The URL and any proxy or tunnel, as shown in messages. */
   readonly #label: string
-  /**
-   * The test paths, such as `/api/whoami%2F`, that have reached the broker without a reverse proxy altering their encoded
-   * slash. `probePath` does not test them again.
-   */
+  /** The paths of the probes that have passed, which are not sent again. */
   readonly #unalteredPaths = new Set<string>()
   readonly #rateLimitQueue: RateLimitQueue
   #dispatcher: Promise<Dispatcher> | undefined
@@ -189,12 +170,10 @@ export class Endpoint {
   }
 
   /**
-   * Checks that the broker responds through a tunnel before the first write is sent: `GET /api/whoami`. A forwarded
-   * port accepts connections even while the broker is down. Without this test, a write would then seem to have been
-   * sent, so its outcome would be unknown and it could not fail over.
+   * A forwarded port accepts connections even while the broker is down. Without this test, the first write would then
+   * seem to have been sent, so its outcome would be unknown and it could not fail over.
    *
-   * @returns the failed connection or login, in which case the write must not be sent, or `undefined` if the broker
-   *   responds or no check is needed
+   * @returns the failed connection or login, in which case the write must not be sent
    */
   async #probeTunnel(budget: TimeBudget | undefined, credentials: Credentials): Promise<RequestAttempt | undefined> {
     if (!this.target.tunnel?.open || this.hasResponded) return undefined
@@ -203,12 +182,7 @@ export class Endpoint {
     return isFailedLogin(attempt.response) ? attempt : undefined
   }
 
-  /**
-   * Checks whether the encoded slashes in a request's path reach the broker unaltered: `GET /api/whoami%2F` and
-   * `GET /api/whoami%252F`. Neither test request is repeated once it has passed.
-   *
-   * @returns `undefined` if the slashes arrive unaltered, or else a failure to report as the result of `request`
-   */
+  /** Returns a failure to report as the result of `request`, unless its encoded slashes reach the broker unaltered. */
   async probePath(
     request: HttpRequest,
     budget: TimeBudget | undefined,
@@ -274,11 +248,6 @@ export class Endpoint {
     }
   }
 
-  /**
-   * Explains why an attempt has got no complete response.
-   *
-   * @throws NoResponse (75) if the `responseTimeout` of the request has expired
-   */
   async #toFailedAttempt(thrown: unknown, progress: AttemptProgress): Promise<RequestAttempt> {
     const {request, deadline, hasRespondedBefore} = progress
     if (deadline.isResponseOverdue) throw new NoResponse(`${this.#label} did not respond to GET ${request.path}.`)
@@ -363,10 +332,6 @@ export class Endpoint {
     }
   }
 
-  /**
-   * Decompresses a response body if its encoding is gzip. Rejects with `ERR_BUFFER_TOO_LARGE` if the result would
-   * exceed the size limit.
-   */
   async #decompress(bytes: Buffer, encoding: string): Promise<Buffer> {
     if (!/^(x-)?gzip$/i.test(encoding)) return bytes
     const {gunzip} = process.getBuiltinModule('node:zlib')

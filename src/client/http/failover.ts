@@ -18,10 +18,7 @@ import {toUnknownOutcome} from './unknown_outcomes.js'
 
 /** The options of an HttpClient. */
 export interface ClientOptions {
-  /**
-   * The management API URLs with their connection settings, in failover order. There must be at least one, and all must
-   * belong to one cluster.
-   */
+  /** The endpoints in failover order. There must be at least one, and all must belong to one cluster. */
   targets: Target[]
   /** The timeout for all requests together, in seconds. */
   timeout?: number
@@ -38,10 +35,7 @@ export type SharedClientOptions = Omit<ClientOptions, 'targets'>
 /** The state shared by clients that use the same connections. An instance from `Failover.pin` has a shallow copy. */
 interface ClusterState {
   readonly allEndpoints: readonly Endpoint[]
-  /**
-   * The management API URLs that requests are sent to: all configured ones, or the single one that `Failover.pin` has
-   * selected.
-   */
+  /** The endpoints that requests are sent to: all, or the one that `Failover.pin` has selected. */
   readonly endpoints: readonly Endpoint[]
   readonly delays: RetryDelays
   current: Endpoint
@@ -102,11 +96,10 @@ export class Failover {
   }
 
   /**
-   * Returns a `Failover` restricted to the first URL for which `isMatch` is true, or `undefined` if there is none. It shares
-   * this instance's deadline, `ChangeTracker` and connections, and closing it is like closing this instance.
+   * Returns a `Failover` restricted to the first URL for which `isMatch` is true, or `undefined` if there is none. It
+   * shares this instance's deadline, `ChangeTracker` and connections, and closing it is like closing this instance.
    *
-   * @param isMatch tests one URL, for example whether a certain node serves it. It receives a `Failover` for that URL alone,
-   *   with a short timeout and no retries.
+   * @param isMatch receives a `Failover` for one URL alone, with a short timeout and no retries
    */
   async pin(isMatch: (candidate: Failover) => Promise<boolean>): Promise<Failover | undefined> {
     const {allEndpoints} = this.#cluster
@@ -136,21 +129,16 @@ export class Failover {
     return this.#cluster.delays
   }
 
-  /**
-   * The endpoint that is tried first. It is the one that responded last, or the next one if the connection broke during a
-   * write.
-   */
+  /** The endpoint to try first: the one that responded last, or the next if the connection broke during a write. */
   get current(): Endpoint {
     return this.#cluster.current
   }
 
   /**
-   * Tries the endpoints in turn until one responds, and retries the whole sequence if none does. A write does not fail
-   * over once an endpoint may have applied it. If the connection then breaks, later requests start with the next
-   * endpoint.
+   * Tries the endpoints in turn until one responds with any status, and retries the whole sequence if none does. A
+   * write does not fail over once an endpoint may have applied it.
    *
    * @param credentials overrides the credentials of all endpoints
-   * @returns the response, which may have an error status
    * @throws UnknownOutcome if a change was sent but its response was lost
    * @throws ToolError if no complete response arrives for another reason
    */
@@ -178,16 +166,11 @@ export class Failover {
     throw toUnknownOutcome(attempt.error, request, isDropped(attempt))
   }
 
-  /**
-   * Waits for `ms`, or until the deadline if that is sooner.
-   *
-   * @throws TimedOut (75) if the deadline has already passed
-   */
+  /** Waits for `ms`, or until the deadline if that is sooner. Throws TimedOut (75) if it has already passed. */
   async backOff(ms: number): Promise<void> {
     await clock.sleep(Math.min(ms, this.checkDeadline()))
   }
 
-  /** Adds a successful request to `recentRequests`. */
   recordSuccess({method, path}: HttpRequest): void {
     this.recentRequests = [...this.recentRequests, `${method} ${path}`].slice(-3)
   }
@@ -231,16 +214,12 @@ export class Failover {
     throw new TypeError('No endpoint was left to try.')
   }
 
-  /**
-   * Returns the management API URLs (`Endpoint`) in the order in which to try them: from `first` onwards, wrapping around.
-   */
   #orderEndpoints(first: Endpoint): readonly Endpoint[] {
     const {endpoints} = this.#cluster
     const index = endpoints.indexOf(first)
     return [...endpoints.slice(index), ...endpoints.slice(0, index)]
   }
 
-  /** Warns that credentials are sent without TLS, at most once per cluster. */
   #warnIfUnencrypted({isUnencrypted, url, target}: Endpoint, credentials: Credentials): void {
     if (!isUnencrypted || this.#cluster.hasWarned) return
     this.#cluster.hasWarned = true
@@ -251,9 +230,8 @@ export class Failover {
   }
 
   /**
-   * Returns the time that a request may take on an endpoint. The first request starts the deadline, which covers all
-   * requests together. An endpoint that has never responded gets only an equal share of the remaining time, so that the
-   * others can still be tried.
+   * The first request starts the deadline. An endpoint that has never responded gets only an equal share of the
+   * remaining time, so that the others can still be tried.
    */
   #allocateBudget(endpoint: Endpoint, endpointsLeft: number): TimeBudget | undefined {
     if (this.#timeout === undefined) return undefined
@@ -263,11 +241,7 @@ export class Failover {
     return {endpointMs: endpoint.hasResponded ? remainingMs : remainingMs / endpointsLeft, remainingMs, totalMs}
   }
 
-  /**
-   * Returns the milliseconds until the deadline, or Infinity without a timeout.
-   *
-   * @throws TimedOut (75) if the deadline has passed
-   */
+  /** Returns the milliseconds until the deadline, or Infinity. Throws TimedOut (75) if it has passed. */
   checkDeadline(): number {
     if (this.#deadlineMs === undefined) return (this.#timeout ?? Number.POSITIVE_INFINITY) * 1000
     const remainingMs = this.#deadlineMs - clock.now()
@@ -278,12 +252,8 @@ export class Failover {
 }
 
 /**
- * Whether a failed request may be sent to the next management API URL. A GET fails over if it got no response, or a
- * gateway error from a reverse proxy. A write fails over if it was never sent. Both do if the node is shutting down.
- *
- * The result is false after a certificate or configuration error, which the user must correct, and if the response
- * exceeds the size limit or has not begun after about a minute. In the last case, `Failover` still sends a GET to the
- * next URL if the node does not answer a test request either.
+ * A ConfigError does not fail over, because the user must correct it. After ResponseOverdue, `Failover` still sends a
+ * GET to the next URL if the node does not answer a test request either.
  */
 function canFailOver({method}: HttpRequest, attempt: RequestAttempt): boolean {
   if (attempt.response)
@@ -294,10 +264,7 @@ function canFailOver({method}: HttpRequest, attempt: RequestAttempt): boolean {
   return method === 'GET' || !wasSent
 }
 
-/**
- * Whether an attempt failed because the connection to the broker broke, either from rmqctl or from a reverse proxy. A
- * timeout, including a 504, does not count, because the node may only be slow.
- */
+/** Whether the connection to the broker broke. A timeout, even a 504, does not count: the node may only be slow. */
 function isDropped(attempt: RequestAttempt): boolean {
   if (attempt.response) return isGatewayError(attempt.response) && attempt.response.status !== 504
   const {error} = attempt
@@ -316,10 +283,6 @@ function isRetryable(request: HttpRequest, attempt: RequestAttempt, failures: Fa
   return canFailOver(request, attempt) && ![...failures.values()].every(isTimedOut)
 }
 
-/**
- * Combines the failures of all endpoints. The exit code is 75 if any of them was temporary, such as a timeout, and
- * otherwise 69.
- */
 function allFailedError(request: HttpRequest, failures: Failures): ToolError {
   const errors = [...failures.values()].map(
     ({response, error}) => (response ? toResponseError(request, response) : error) as ToolError,

@@ -3,19 +3,15 @@
 import {InvalidName} from '../../lib/errors.js'
 import type {HttpRequest} from './endpoint.js'
 
-/**
- * Returns an error for the user names `bulk-delete` and `without-permissions`, for which `/api/users/{name}` is a different
- * endpoint. Returns `undefined` for any other name.
- */
+/** Returns an error for a user name for which `/api/users/{name}` is a different endpoint, or else `undefined`. */
 export const findUserNameError = (name: string): InvalidName | undefined =>
   ['bulk-delete', 'without-permissions'].includes(name)
     ? new InvalidName(name, `/api/users/${name} is another endpoint`)
     : undefined
 
 /**
- * Adjusts a request for an object whose name collides with a literal segment of another API path, such as a virtual host
- * named `detailed`. From 3.13 on, `/api/queues/detailed` lists the queues of all virtual hosts, unless the `x-vhost` header
- * selects one.
+ * Adjusts a request for an object whose name collides with a fixed route. From 3.13 on, `/api/queues/detailed` lists
+ * the queues of all virtual hosts, unless the `x-vhost` header selects one.
  *
  * @throws InvalidName (65) if no request can reach the object
  */

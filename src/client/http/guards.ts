@@ -10,15 +10,9 @@ import type {RetryDelays} from './delays.js'
  */
 export type Guard = (hasWritten: boolean) => Promise<void> | void
 
-/**
- * Thrown just before a write if retries have delayed it since its precondition, such as an empty queue, was checked. The
- * client calls `repeat` to check the precondition again, and then tries the write again.
- */
+/** Thrown if retries have delayed a write since its check. The client calls `repeat`, and tries the write again. */
 export class OutdatedCheck extends Error {
-  /**
-   * @param repeat checks the write's precondition again. `isLast` is true for the last check before the client gives
-   *   up.
-   */
+  /** @param repeat checks again; `isLast` is true for the last check before the client gives up */
   constructor(readonly repeat: (isLast: boolean) => Promise<void>) {
     super()
   }
@@ -27,24 +21,15 @@ export class OutdatedCheck extends Error {
 /** Thrown by the precondition check of a write if the write is needless, as when the object to delete is already gone. */
 export class AlreadyApplied extends Error {}
 
-/**
- * How many times a delayed write may check its precondition again (see `OutdatedCheck`). If the last check is outdated
- * too, the write fails with exit code 75.
- */
 const maxRepetitions = 5
 
-/**
- * How long after the last retry delay rmqctl assumes that a rate limiter is still rejecting requests. During that time,
- * delayed writes take turns to check their preconditions again.
- */
+/** How long after the last retry delay a rate limiter is assumed to be still rejecting requests. */
 const recentMs = 5000
 
 /**
- * Sends a write. If `send` throws `OutdatedCheck`, retries have delayed the write since its precondition, such as an empty
- * queue, was checked. The precondition is then checked again, and `send` is called again. Behind a rate limiter, only one
+ * Sends a write, and repeats its check and the write if `send` throws `OutdatedCheck`. Behind a rate limiter, only one
  * write at a time does this, so that the checks do not delay each other.
  *
- * @param url for the error message
  * @throws ToolError (75) if a check is outdated even after five repetitions
  */
 export async function sendWithCurrentChecks<T>(delays: RetryDelays, url: string, send: () => Promise<T>): Promise<T> {
@@ -76,7 +61,5 @@ export async function sendWithCurrentChecks<T>(delays: RetryDelays, url: string,
   }
 }
 
-/**
- * Thrown instead of sending the first write of a dry run (`RMQCTL_DRY_RUN`), to end the command before it changes anything.
- */
+/** Thrown instead of sending the first write of a dry run (`RMQCTL_DRY_RUN`), to end the command. */
 export class DryRunEnd extends Error {}

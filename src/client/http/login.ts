@@ -4,45 +4,26 @@ import {type Credentials, readExpiry} from './auth.js'
 import {describeFailedLogin, type HttpResponse, isFailedLogin, type RequestAttempt, readDenial} from './response.js'
 
 /**
- * How long to wait before retrying credentials that worked before but have now been refused. A node may refuse valid
- * credentials while it is booting or stopping.
+ * A booting or stopping node may refuse valid credentials, so those that worked before are retried after this delay.
  */
 const confirmationDelayMs = 3000
 /** How long before its expiry a token is renewed. A short-lived token is renewed after half its lifetime instead. */
 const renewalMarginMs = 60_000
-/**
- * How long attempts to renew a token that the broker has refused may keep failing before rmqctl gives up with LoginRefused.
- * It is long enough for an identity provider to restart.
- */
+/** How long renewals of a refused token may keep failing: long enough for an identity provider to restart. */
 const maxRenewalOutageMs = 60_000
-/**
- * The limit on concurrent requests with credentials that may be wrong. LDAP directories often lock an account after five
- * failed logins.
- */
+/** LDAP directories often lock an account after five failed logins. */
 const maxUnconfirmedRequests = 3
-/**
- * How long after a successful login the credentials are assumed to be still valid. Once this time has passed,
- * concurrent requests are limited to `maxUnconfirmedRequests`: if the password has changed, a burst of failed logins
- * could lock the account.
- */
+/** How long a successful login lifts the limit `maxUnconfirmedRequests`. The password may change afterwards. */
 const confirmedForMs = 400
-/**
- * The longest that a request waits for earlier requests to show that the credentials are correct. Waiting avoids a burst of
- * failed logins, which could lock the account. It is limited, because the earlier requests may be stuck on an unreachable
- * node.
- */
+/** The wait for earlier requests to confirm the credentials is limited, as they may be stuck on an unreachable node. */
 const maxQueueingMs = 1000
 
-/**
- * Returns how long before a token's expiry rmqctl renews it: a minute, or half of `remainingMs` if that is less. If the
- * token cannot be renewed, `withExpirySignal` aborts its signal at that time instead.
- */
+/** Returns how long before its expiry a token is renewed, or else `withExpirySignal` aborts its signal. */
 export const toMarginMs = (remainingMs: number) => Math.min(renewalMarginMs, remainingMs / 2)
 
 /** The advice in messages about a token that is about to expire and cannot be renewed. */
 export const tokenAdvice = 'get a new one, or set token_command or oauth_issuer in a profile'
 
-/** Sends one request with the given credentials. */
 export type Send = (credentials: Credentials) => Promise<RequestAttempt>
 
 /**
@@ -52,21 +33,14 @@ export type Send = (credentials: Credentials) => Promise<RequestAttempt>
 export class Login {
   #credentials: Promise<Credentials> | undefined
   /**
-   * When to renew the token, as a value of `Date.now()`. The monotonic `clock.now()` would miss the time for which the
-   * machine is suspended, during which a token can expire.
+   * A value of `Date.now()`, because the monotonic `clock.now()` misses the time for which the machine is suspended.
    */
   #renewAt = Number.POSITIVE_INFINITY
   #acceptedAt = Number.NEGATIVE_INFINITY
-  /**
-   * The time of the first failure to renew a token that the broker has refused. It is ignored once the broker has
-   * accepted a later login.
-   */
+  /** The first failure to renew a refused token. It is ignored once the broker has accepted a later login. */
   #renewalFailedAt = Number.NEGATIVE_INFINITY
   readonly #inFlight = new Set<Promise<unknown>>()
-  /**
-   * The attempt to recover from the latest refused login, by renewing the token or testing the credentials again
-   * (`#recover`). All requests wait for it.
-   */
+  /** The recovery from the latest refused login. All requests wait for it. */
   #recovery: Promise<void> | undefined
   #refusal: LoginRefused | undefined
   readonly #fetchCredentials: () => Promise<Credentials>
@@ -103,13 +77,7 @@ export class Login {
     return this.#isRenewable ? Number.POSITIVE_INFINITY : readExpiry(await this.getCredentials()) - Date.now()
   }
 
-  /**
-   * Runs `work` with a signal that tells it to stop before the access token expires. The signal is never aborted for a
-   * password or a renewable token.
-   *
-   * @param work receives the signal, which is aborted a minute before the token expires. If less than two minutes remain, it
-   *   is aborted halfway to the expiry.
-   */
+  /** Runs `work` with a signal that is aborted shortly before the token expires, unless the token is renewable. */
   async withExpirySignal<T>(work: (expiry: AbortSignal) => Promise<T>): Promise<T> {
     const controller = new AbortController()
     const remainingMs = await this.getRemainingMs()
@@ -168,9 +136,8 @@ export class Login {
   }
 
   /**
-   * Handles a refused login. If the token is renewable, or the credentials have worked before, it tests them once with
-   * `probe`, after renewing the token if possible. If that login is refused too, or no test is warranted, the refusal
-   * is final: `#refusal` is set, which stops all further requests.
+   * A refusal is final, unless the token is renewable or the credentials have worked before, and `probe` is not
+   * refused.
    */
   async #recover(probe: Send, refusal: HttpResponse): Promise<void> {
     const hasWorked = Number.isFinite(this.#acceptedAt)

@@ -22,10 +22,7 @@ export interface TlsOptions {
   getPassphrase?: () => Promise<string>
 }
 
-/**
- * The value of a TLS setting (a file path, passphrase or server name), and the flag, environment variable or profile
- * key that supplied it.
- */
+/** A file path, passphrase or server name, and the flag, environment variable or profile key that supplied it. */
 export interface TlsFile {
   value: string
   source: string
@@ -42,7 +39,6 @@ export interface TlsFiles {
   insecure: boolean
 }
 
-/** A forward proxy through which the broker is reached. */
 export interface ForwardProxy {
   /** The proxy URL, without userinfo. */
   url: URL
@@ -59,17 +55,12 @@ export interface Tunnel {
   readonly label: string
   /** Whether the tunnel keeps plain HTTP to a URL unreadable for others on the network. */
   protects(url: URL): boolean
-  /**
-   * Opens the tunnel ahead of the first request, because opening it may prompt the user.
-   *
-   * @throws ToolError
-   */
+  /** Opens the tunnel ahead of the first request, because opening it may prompt the user. @throws ToolError */
   open?(): Promise<unknown>
   /** Connects to the host and port of a URL, after reopening the tunnel if it has dropped. @throws ToolError */
   connect(url: URL, timeoutMs: number): Promise<Socket>
   /**
-   * Returns the failure that the tunnel has reported since `startMs` (a value of `clock.now()`), to explain a closed
-   * connection.
+   * Returns the failure that the tunnel has reported since `startMs` (`clock.now()`), to explain a closed connection.
    */
   findFailureSince?(startMs: number): Promise<string | undefined>
 }
@@ -78,10 +69,7 @@ export interface Tunnel {
 export interface AccountSettings {
   /** Whether rmqctl's user keeps the full permissions that the management API grants to the creator of a virtual host. */
   keepsCreatorPermissions?: boolean
-  /**
-   * Whether to allow a change that locks rmqctl's own user out, such as its deletion, even if no other administrator
-   * can log in.
-   */
+  /** Whether a change may lock rmqctl's own user out, even if no other administrator can log in. */
   allowsLockout?: boolean
 }
 
@@ -104,12 +92,8 @@ export interface Target extends AccountSettings {
 export interface ConnectionLimits {
   /** The maximum number of connections per endpoint. */
   maxSockets: number
-  /** The connect timeout. */
   connectMs: number
-  /**
-   * The longest wait for the headers of a response, or for the next part of its body. 0 disables it, and --timeout
-   * replaces it.
-   */
+  /** The longest wait for a response's headers or the next part of its body. 0 disables it; --timeout replaces it. */
   idleMs: number
   /** The maximum size of a response body, both before and after decompression. */
   maxResponseBytes: number
@@ -131,17 +115,11 @@ export interface ClientHooks {
    * @param describe returns a sentence such as `Waiting for URL to respond to GET /api/vhosts`
    */
   onRequest?<T>(describe: () => string, send: () => Promise<T>): Promise<T>
-  /**
-   * Called after each attempt to send a request, whether it succeeded or failed.
-   *
-   * @param trace the method, URL, status or error code, and duration
-   */
+  /** Called after each attempt to send a request, with the method, URL, status or error code, and duration. */
   onResponse?(trace: string): void
   /**
-   * Runs around a wait for the broker that may take several seconds, so that the CLI can show a notice. It must call `wait`
-   * and return the result.
-   *
-   * @param describe returns a sentence such as `Waiting for the statistics`, or '' to hide the notice
+   * Like `onRequest`, for a wait for the broker that may take several seconds. `describe` returns '' to hide the
+   * notice.
    */
   onWait?<T>(describe: () => string, wait: () => Promise<T>): Promise<T>
   /** Called before each request other than a GET. If it throws, the request is not sent. */

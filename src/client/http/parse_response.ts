@@ -4,7 +4,6 @@ import {assumeNulls} from '../table_values.js'
 import {type HttpResponse, type RequestLine, toResponseError} from './response.js'
 import {isTooExpensiveToParse} from './response_size.js'
 
-/** The parsed body of a response. */
 export interface ParsedBody {
   value: unknown
   /** Identifies the response in error messages, as in `http://mq:15672 responded to GET /api/overview`. */

@@ -8,13 +8,11 @@ const pluginsByResource = new Map([
 ])
 
 /**
- * Recognises the response to a request for a disabled plugin's endpoint, such as `/api/shovels/%2F`. RabbitMQ treats an
- * unknown path as the name of a static file, and responds with an empty 400 instead of 404 if the path has an encoded slash
- * or backslash (seen on 3.13.7 to 4.3).
+ * Returns a 404 HttpError for the response of a disabled plugin's endpoint, or else `undefined`. RabbitMQ takes an
+ * unknown path for a static file, and responds with an empty 400 instead of 404 if the path has an encoded slash or
+ * backslash (seen on 3.13.7 to 4.3).
  *
  * @param path including `/api`
- * @returns an HttpError with status 404 for such a response, so that callers need to expect only 404; `undefined` for any
- *   other response
  */
 export function findDisabledPluginError(
   path: string,

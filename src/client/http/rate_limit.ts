@@ -4,15 +4,9 @@ import {type RequestAttempt, readRetryAfterMs} from './response.js'
 
 /** The wait after a request's first 429, doubled for each further 429. A longer `Retry-After` takes precedence. */
 const minWaitMs = 100
-/**
- * The shortest wait after a 429 that uses up one of the request's --retries. Retries after shorter waits are not
- * counted.
- */
+/** The shortest wait after a 429 that uses up one of the request's --retries. */
 const countedWaitMs = 1000
-/**
- * The longest time that a request in flight holds up the next one, while requests are sent one at a time after a 429. A
- * rate limiter rejects at once, so a request with no response after this time is assumed to have been admitted.
- */
+/** A rate limiter rejects at once, so a request without a response after this time no longer holds up the next. */
 const admissionMs = 1000
 
 interface RetryLimits {
@@ -30,10 +24,7 @@ const isRejected = ({response}: RequestAttempt) => response?.status === 429
  */
 export class RateLimitQueue {
   readonly #delays: RetryDelays
-  /**
-   * After a 429, requests queue up to be sent one at a time. This promise belongs to the last request in the queue, and
-   * resolves when the next may go. Its value is true if that request has given up while still getting 429.
-   */
+  /** Resolves when the last request in the queue ends its turn, to true if it has given up on a 429. */
   #lastTurn: Promise<boolean> | undefined
   #resumesAt = Number.NEGATIVE_INFINITY
 
@@ -46,11 +37,7 @@ export class RateLimitQueue {
     return clock.now() < this.#resumesAt
   }
 
-  /**
-   * Sends a request, and repeats it while it is rejected with 429.
-   *
-   * @returns the first attempt that was not rejected, or the last one
-   */
+  /** Repeats a request while it is rejected with 429, and returns the last attempt. */
   async send(send: () => Promise<RequestAttempt>, {retries, maxWaitMs}: RetryLimits): Promise<RequestAttempt> {
     let attempt = this.#lastTurn && retries > 0 ? undefined : await send()
     if (attempt && (!isRejected(attempt) || retries === 0)) return attempt

@@ -21,10 +21,7 @@ const listingPattern = /^\/(queues|exchanges|bindings|connections|channels|consu
 const listingBackoffMs = 250
 
 export interface ReaderOptions {
-  /**
-   * The wait for fresh statistics, if `wait_for_statistics` is set. The clients of one command share it, so that the
-   * command waits once.
-   */
+  /** The wait of `wait_for_statistics`. The clients of one command share it, so that the command waits once. */
   statisticsWait?: StatisticsWait | undefined
   responseTimeout?: HttpRequest['responseTimeout']
 }
@@ -35,10 +32,7 @@ interface ReadingClient {
   warn(warning: string): void
 }
 
-/**
- * Sends the GET requests of one HttpClient, and parses their JSON. It waits for fresh statistics if `wait_for_statistics` is
- * set, and retries a listing that fails with an empty 500.
- */
+/** Sends the GET requests of one HttpClient, and parses their JSON. */
 export class Reader {
   readonly #failover: Failover
   readonly #sender: Sender
@@ -79,19 +73,11 @@ export class Reader {
     return {value: normalizeResponse(path, query?.columns, value), source}
   }
 
-  /**
-   * If a concurrent request has begun to wait for fresh statistics (`wait_for_statistics`), waits along with it.
-   *
-   * @returns whether there was such a wait. If so, the caller's response may be stale, and must be fetched again.
-   */
+  /** Returns whether a concurrent request has begun the wait, in which case the caller's response may be stale. */
   async #joinParallelWait(wait: StatisticsWait): Promise<boolean> {
     return wait.hasStarted && (wait.isOver || this.#client.awaitStatistics())
   }
 
-  /**
-   * Sends the GET for a listing, such as `/api/queues`, and retries it after an empty 500. A healthy node can briefly fail
-   * in this way; `listingPattern` has the causes.
-   */
   async #sendListing(request: HttpRequest): Promise<HttpResponse> {
     for (let attempt = 1; ; attempt++) {
       const startMs = clock.now()

@@ -14,9 +14,8 @@ export function decodeReason(value: unknown): unknown {
 }
 
 /**
- * Removes the fragments of a password from the broker's reason for rejecting an AMQP URI. If the password has an unencoded
- * `/`, `?`, `#` or `@`, the broker splits it there and quotes the parts. rmqctl's output redaction would miss them, because
- * it looks for the whole password.
+ * If the password in an AMQP URI has an unencoded `/`, `?`, `#` or `@`, the broker splits it there and quotes the
+ * parts. rmqctl's output redaction would miss them, because it looks for the whole password.
  */
 const withoutPasswordParts = (reason: string) =>
   reason.replace(
@@ -50,10 +49,7 @@ function decodeCharlist(codes: readonly number[]): string {
   return text.includes('\ufffd') ? bytes.toString('latin1') : text
 }
 
-/**
- * The patterns that classify the `reason` of an error response as a `BrokerCause`. The first match wins. `noproc` precedes
- * the internal error 541, because a reason may contain both.
- */
+/** The first match wins. `noproc` precedes the internal error 541, because a reason may contain both. */
 const causePatterns: ReadonlyArray<readonly [BrokerCause, RegExp]> = [
   ['inequivalentArgument', /inequivalent arg/],
   ['userExists', /user_already_exists/],
@@ -61,9 +57,6 @@ const causePatterns: ReadonlyArray<readonly [BrokerCause, RegExp]> = [
   ['internalError', /(^|: )541 /],
 ]
 
-/**
- * Classifies the `reason` of an error response as a `BrokerCause`, such as `inequivalentArgument`. Returns `undefined` if it
- * is none of the known ones.
- */
+/** Classifies the `reason` of an error response, or returns `undefined` if it is none of the known causes. */
 export const parseCause = (reason: string): BrokerCause | undefined =>
   causePatterns.find(([, pattern]) => pattern.test(reason))?.[0]

@@ -81,17 +81,13 @@ const alwaysPresentPaths =
 export const isHtml = ({contentType}: HttpResponse) => /html/i.test(contentType)
 
 /**
- * Whether a reverse proxy reports that it could not reach a broker (502, 503 or 504). A 503 with RabbitMQ's JSON body
- * is a failed health check instead.
+ * Whether a reverse proxy could not reach a broker. A 503 with RabbitMQ's JSON body is a failed health check instead.
  */
 export const isGatewayError = (response: HttpResponse): boolean =>
   [502, 504].includes(response.status) ||
   (response.status === 503 && !['error', 'reason', 'status'].some((key) => key in (parseObject(response) ?? {})))
 
-/**
- * Whether a response seems to come from RabbitMQ rather than from a reverse proxy, because it has the header `Vary: origin`
- * or `Content-Security-Policy`.
- */
+/** Whether a response seems to come from RabbitMQ rather than from a reverse proxy. */
 export const hasBrokerHeaders = ({header}: HttpResponse): boolean =>
   /origin/i.test(header('vary')) || header('content-security-policy') !== ''
 
@@ -125,9 +121,8 @@ export function isFailedLogin(response: HttpResponse): boolean {
 }
 
 /**
- * Tells from RabbitMQ's reason for a 401 or 403 whether it has refused the login or a permission
- * (rabbit_web_dispatch_access_control.erl, rabbit_mgmt_util.erl). Returns `undefined` for other statuses and reasons,
- * such as `Not administrator user`.
+ * Tells from RabbitMQ's reason for a 401 or 403 what it has refused (rabbit_web_dispatch_access_control.erl,
+ * rabbit_mgmt_util.erl). Returns `undefined` for other statuses and reasons, such as `Not administrator user`.
  */
 export function readDenial(response: HttpResponse): Denial | undefined {
   if (response.status !== 401 && response.status !== 403) return undefined
@@ -170,10 +165,7 @@ function notManagementApiError(label: string, symptom: string): ToolError {
   )
 }
 
-/**
- * Creates the error (69) for a redirect. Redirects are not followed, because the credentials would be sent to another
- * server.
- */
+/** Redirects are not followed, because the credentials would be sent to another server. */
 function redirectError(request: RequestLine, {url, label, status, header}: HttpResponse): ToolError {
   const location = header('location')
   const target = URL.canParse(location, url) ? new URL(location, url).origin : 'nowhere'
@@ -183,9 +175,6 @@ function redirectError(request: RequestLine, {url, label, status, header}: HttpR
   )
 }
 
-/**
- * Returns the body of a RabbitMQ error response with `error` and `reason` decoded, or `undefined` for any other body.
- */
 function readErrorBody(response: HttpResponse): Record<string, unknown> | undefined {
   const body = parseObject(response)
   if (!body || !('error' in body || 'reason' in body)) return undefined
@@ -227,11 +216,7 @@ function describeError(request: RequestLine, response: HttpResponse, reason: str
   return {summary: `${label} returned ${status} for ${requestLine}`, detail: detail ?? suggestCause(request, response)}
 }
 
-/**
- * Returns a hint such as `that requires the monitoring tag.` for a refused request, or `undefined` if the broker's
- * `reason` does not point to a missing user tag. The reasons, such as `Not monitor user`, come from
- * rabbit_web_dispatch_access_control.erl.
- */
+/** The reasons, such as `Not monitor user`, come from rabbit_web_dispatch_access_control.erl. */
 function describeMissingTag(
   {path}: RequestLine,
   {isToken}: CredentialsDescription,
@@ -245,7 +230,6 @@ function describeMissingTag(
   return `that requires ${name('policymaker')}${path.startsWith('/api/global') ? '' : ', and permissions in the virtual host'}.`
 }
 
-/** Returns a likely cause or a remedy for an error response without a `reason` field, judging by its status. */
 function suggestCause(request: RequestLine, response: HttpResponse): string | undefined {
   const {status} = response
   if (status === 400 && !hasBrokerHeaders(response) && formatRequest(request).includes('%'))
@@ -255,7 +239,6 @@ function suggestCause(request: RequestLine, response: HttpResponse): string | un
   return status >= 500 ? 'see its log.' : undefined
 }
 
-/** Replaces newlines and terminal control characters with spaces. */
 const toOneLine = (text: string) => text.replace(/[\p{Cc}\p{Cf}\s]+/gu, ' ').trim()
 
 /** Names the objects that an API path returns, for error messages: `/api/stream/consumers` gives `stream consumers`. */

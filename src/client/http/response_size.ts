@@ -1,15 +1,11 @@
 import {getHeapStatistics, setFlagsFromString} from 'node:v8'
 
 /**
- * The most JSON values (scalars, objects and arrays) that a response may be estimated to have, and the most distinct
- * field names in the excerpts that `isTooExpensiveToParse` samples. These limits bound rmqctl's memory use. Even a 100
- * MB response from RabbitMQ has fewer. Names have their own limit, because each costs more memory than a value.
+ * These limits on a response's estimated values and sampled field names bound rmqctl's memory use. Even a 100 MB
+ * response from RabbitMQ has fewer. Names have their own limit, because each costs more memory than a value.
  */
 const maxCounts = {values: 8_000_000, names: 2000}
-/**
- * The estimated heap bytes for each JSON value of a response (scalar, object or array), including its source text and its
- * output.
- */
+/** The estimated heap bytes for each JSON value, including its source text and its output. */
 const bytesPerValue = 150
 const sampleCount = 100
 const sampleLength = 2000

@@ -7,17 +7,10 @@ interface Client {
   readonly delays: Pick<RetryDelays, 'sumSince'>
 }
 
-/**
- * The extra retry delay that `repeatAfterDelay` allows a rate-limited write before it checks the write's precondition
- * again. It is added to the delay of the check itself: if retries delay the check by 2 s, 3.5 s are allowed in total.
- * The value is enough for one `Retry-After: 1`.
- */
+/** The retry delay that a write may have beyond that of its check. It is enough for one `Retry-After: 1`. */
 const minToleranceMs = 1500
 
-/**
- * The longest that retries may delay a write after its precondition was checked, even behind a rate limiter. After that, the
- * check is repeated, since the broker's state may have changed.
- */
+/** The longest retry delay between a check and its write, even behind a rate limiter. */
 const maxToleranceMs = 15_000
 
 /**
@@ -64,30 +57,22 @@ export function repeatAfterDelay(client: Client, check: () => Promise<unknown>, 
   }
 }
 
-/**
- * Checks the precondition of a write, and returns a guard for `HttpClient.withGuard`. The guard has the check repeated if
- * retries delay the write; see `repeatAfterDelay`.
- */
+/** Checks the precondition of a write, and returns a guard that repeats the check if retries delay the write. */
 export async function runCheck(client: Client, check: () => Promise<unknown>): Promise<Guard> {
   const guard = repeatAfterDelay(client, check, clock.now())
   await check()
   return guard
 }
 
-/**
- * Wraps a precondition check (`Guard`) so that it is skipped once the guarded client has written something. Use it if the
- * check would mistake rmqctl's own first write for a change by someone else.
- */
+/** Skips a guard once its client has written. Use it if the check would mistake that write for someone else's. */
 export const untilWritten =
   (guard: Guard): Guard =>
   (hasWritten) =>
     hasWritten ? undefined : guard(hasWritten)
 
 /**
- * Sends a write only if a condition holds. The condition is tested again if retries delay the write; see `repeatAfterDelay`.
- *
- * @param write must use the client that it is given
- * @returns true if `write` has completed, false if the condition was false
+ * Sends a write only if a condition holds, and returns whether it did. The condition is tested again if retries delay
+ * the write. `write` must use the client that it is given.
  */
 export async function writeIf<C extends Client & {withGuard(guard: Guard): C}>(
   client: C,

@@ -4,15 +4,12 @@ import type {HttpResponse} from './response.js'
 
 /** A response before its body is decompressed and decoded. */
 export interface RawResponse extends Pick<HttpResponse, 'status' | 'header' | 'isDirect'> {
-  /** The body, still compressed if `Content-Encoding` is set. */
   bytes: Buffer
 }
 
-/** Callbacks that report the progress of a request in flight. */
 export interface RequestCallbacks {
   /** Called just before the request is written. */
   onSend: () => void
-  /** Called when the response headers have arrived. */
   onHeaders: () => void
 }
 

@@ -8,10 +8,7 @@ type ConnectionOptions = Omit<TlsOptions, 'getPassphrase' | 'getSystemCa' | 'che
 /** Loads `node:tls` on first use. A static import would slow down every command that uses plain HTTP. */
 const loadTlsModule = () => process.getBuiltinModule('node:tls')
 
-/**
- * Caches TLS contexts, keyed by their CA certificates, to avoid parsing those again. Contexts with a client certificate are
- * not cached.
- */
+/** Avoids parsing the same CA certificates again. Contexts with a client certificate are not cached. */
 const cache = new WeakMap<string[], SecureContext>()
 
 /**
@@ -45,10 +42,7 @@ export function findNameMismatch(
   return checkServerIdentity(host, certificate)
 }
 
-/**
- * Returns the advice to upgrade Node.js if it is too old to read the CAs of the Windows certificate store or the macOS
- * keychain, and otherwise ''. The clause is appended to the error for an untrusted certificate.
- */
+/** Returns a clause that advises upgrading Node.js if it cannot read the CAs of Windows or macOS, or else ''. */
 export function describeUnreadableStore(): string {
   const {platform} = process
   if ((platform !== 'win32' && platform !== 'darwin') || 'getCACertificates' in loadTlsModule()) return ''

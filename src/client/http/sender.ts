@@ -20,10 +20,7 @@ import {
 } from './response.js'
 import {toUnknownOutcome} from './unknown_outcomes.js'
 
-/**
- * The path that is requested after an ambiguous 404, to test whether the management API is reachable at all. Every
- * management user may read it.
- */
+/** Tests, after an ambiguous 404, whether the API is reachable at all. Every management user may read it. */
 const overviewPath = '/api/overview?columns=node&disable_stats=true'
 
 export interface SenderOptions {
@@ -46,10 +43,7 @@ export class Sender {
     this.#fetchVersion = fetchVersion
   }
 
-  /**
-   * Sends a request, and throws unless it succeeds. A GET whose path matches `options.cache.paths` reuses an earlier
-   * response.
-   */
+  /** Sends a request, and throws unless it succeeds. A GET may be answered from `options.cache`. */
   send(request: HttpRequest): Promise<HttpResponse> {
     const {cache} = this.#options
     if (request.method !== 'GET' || !cache?.paths.test(request.path)) return this.sendUncached(request)
@@ -58,7 +52,6 @@ export class Sender {
     return response
   }
 
-  /** Sends a request without using the cache. Returns a successful response, and throws for any other. */
   async sendUncached(request: HttpRequest): Promise<HttpResponse> {
     const failover = this.#failover
     if (request.method !== 'GET') failover.hooks.onWrite?.()
@@ -84,11 +77,6 @@ export class Sender {
     throw error
   }
 
-  /**
-   * Checks that the serving node's RabbitMQ version is one that provides the API path of a request.
-   *
-   * @throws UnsupportedFeature or MissingFromApi (69)
-   */
   async #assertEndpointExists({path}: HttpRequest): Promise<void> {
     const names = listFeaturesOfPath(path)
     const error = names.length > 0 && findUnsupportedError(await this.#listKnownVersions(), names)
@@ -103,11 +91,8 @@ export class Sender {
   }
 
   /**
-   * Checks that a 404 has come from a working management API, by sending `GET /api/overview`. Throws if that fails too,
-   * as with a wrong path prefix or a stopping node. From 3.7 on, also throws if the overview has RabbitMQ's usual
-   * headers but the 404 does not, which means that a reverse proxy blocks the path of `request`.
-   *
-   * @param error the error for the 404
+   * The overview fails too with a wrong path prefix or a stopping node. From 3.7 on, if the overview has RabbitMQ's
+   * usual headers but the 404 does not, a reverse proxy blocks the path of `request`.
    */
   async #assertApiReached(request: HttpRequest, response: HttpResponse, error: ToolError): Promise<void> {
     const overviewResponse = await this.send({method: 'GET', path: overviewPath}).catch((overviewError) => {
@@ -118,10 +103,7 @@ export class Sender {
       throw proxyBlockedError(request, response)
   }
 
-  /**
-   * Returns the RabbitMQ version of the serving node as a list of one, or `[]` if it cannot be fetched. It never throws,
-   * because the version serves only to explain the failure of another request.
-   */
+  /** Never throws, because the version serves only to explain the failure of another request. */
   async #listKnownVersions(): Promise<string[]> {
     try {
       return [await this.#fetchVersion()]

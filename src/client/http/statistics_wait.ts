@@ -7,9 +7,7 @@ interface WaitingClient {
   pause(subject: string, durationMs: number): Promise<void>
 }
 
-/**
- * Waits for the management statistics to refresh, at most once per command. The setting `wait_for_statistics` enables it.
- */
+/** Waits for the statistics to refresh, at most once per command, if `wait_for_statistics` is set. */
 export class StatisticsWait {
   isOver = false
   #promise: Promise<void> | undefined
@@ -18,12 +16,7 @@ export class StatisticsWait {
     return this.#promise !== undefined
   }
 
-  /**
-   * Waits for the management statistics to refresh; concurrent callers share one wait. Returns at once if the command has
-   * already waited or has begun to write.
-   *
-   * @returns whether it has waited
-   */
+  /** Returns whether it has waited. Concurrent callers share one wait, and there is none after a write. */
   async run(client: WaitingClient): Promise<boolean> {
     if (this.isOver || client.changes.hasStarted) return false
     this.#promise ??= fetchDelayMs(client).then((delayMs) => client.pause('the statistics to refresh', delayMs))
@@ -33,12 +26,7 @@ export class StatisticsWait {
   }
 }
 
-/**
- * Returns how long the management statistics take to refresh, from `collect_statistics_interval` (or
- * `quorum_tick_interval` or `stream_tick_interval`, if longer) in `GET /api/config/effective`. Only administrators may
- * read those; for other users, the defaults are assumed. An interval below five seconds counts as five, and
- * `collectionDelayMs` is added.
- */
+/** Only administrators may read the intervals. For other users, the defaults are assumed. */
 async function fetchDelayMs(client: WaitingClient): Promise<number> {
   const settings = await client.getText('/config/effective').catch(ignoreError(ToolError))
   const matches = settings?.matchAll(/\{(?:collect_statistics|quorum_tick|stream_tick)_interval,(\d+)\}/g) ?? []

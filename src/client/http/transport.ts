@@ -5,7 +5,6 @@ import type {ConnectionLimits, TlsOptions, Tunnel} from './options.js'
 import {toConnectionOptions} from './secure_context.js'
 import {withDelayedWasmTiering} from './wasm_tiering.js'
 
-/** The address, TLS options and limits of a connection pool. */
 export interface ServerOptions extends ConnectionLimits {
   url: URL
   tls: Omit<TlsOptions, 'getPassphrase'>
@@ -37,7 +36,6 @@ export function createConnector(socketOptions: SocketOptions): buildConnector.co
   return (options, callback) => connector(options, (...result) => withDelayedWasmTiering(() => callback(...result)))
 }
 
-/** Creates the function that opens the sockets of a pool inside a tunnel. */
 function createTunnelConnector(server: ServerOptions, tunnel: Tunnel): buildConnector.connector {
   const startTls = createConnector(server)
   return (options, callback) =>

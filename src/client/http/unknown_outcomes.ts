@@ -18,8 +18,7 @@ import type {RequestLine} from './response.js'
 export type ChangeOutcome = 'done' | 'undone' | 'unknown'
 
 /**
- * Converts the error of a write that was sent but got no response to an UnknownOutcome. A ConfigError, which occurs before
- * sending, and anything other than a ToolError are returned unchanged.
+ * Converts the ToolError, unless a ConfigError, of a write that was sent but got no response to an UnknownOutcome.
  *
  * @param isSettled false if the broker or a proxy may still be processing the request, as after a timeout
  */
@@ -30,25 +29,15 @@ export function toUnknownOutcome(error: unknown, request: RequestLine, isSettled
   return new UnknownOutcome(error, `${describeLostResponse(request)}${pending}`, isSettled)
 }
 
-/**
- * The delay before each attempt to recover a write whose response was lost. A stopping node needs time to hand over its
- * work, and a reverse proxy needs time to notice that the node is down.
- */
+/** A stopping node needs time to hand over its work, and a reverse proxy needs time to notice that it is down. */
 const backoffDelaysMs = [100, 200, 400, 800, 1600]
 
-/**
- * What `recoverChange` needs to find out whether a write whose response was lost has taken effect, and to resend it if not.
- */
 export interface RecoveryOptions {
   method: string
-  /**
-   * Whether the write whose response was lost has taken effect, or a function that finds out. Default: `undone` (send it
-   * again) for PUT and DELETE, and `unknown` (fail) for POST.
-   */
+  /** Default: `undone` for PUT and DELETE, and `unknown` for POST. */
   outcomeIfLost?: ChangeOutcome | (() => Promise<ChangeOutcome>) | undefined
-  /** Resends the write whose response was lost, and returns the HTTP status. */
+  /** Returns the HTTP status. */
   resend: () => Promise<number>
-  /** Waits `ms` before each attempt to verify or resend the write whose response was lost. */
   backOff: (ms: number) => Promise<void>
 }
 
@@ -73,16 +62,9 @@ export async function recoverChange(error: UnknownOutcome, options: RecoveryOpti
   throw error
 }
 
-/**
- * The result of one attempt to verify or resend a write whose response was lost: its HTTP status if it has taken effect,
- * `tryAgain` after a temporary failure, or `unknown` if there is no telling.
- */
+/** The HTTP status if the write has taken effect, `tryAgain` after a temporary failure, or else `unknown`. */
 type RecoveryResult = number | 'unknown' | 'tryAgain'
 
-/**
- * Makes one attempt to recover a write whose response was lost: waits `delayMs`, consults `outcomeIfLost`, and sends the
- * write again if it has not taken effect.
- */
 async function attemptRecovery(delayMs: number, options: RecoveryOptions): Promise<RecoveryResult> {
   const {method, outcomeIfLost = method === 'POST' ? 'unknown' : 'undone', resend, backOff} = options
   await backOff(delayMs)
@@ -92,13 +74,6 @@ async function attemptRecovery(delayMs: number, options: RecoveryOptions): Promi
   return resend()
 }
 
-/**
- * Interprets an error from verifying or resending a write whose response was lost. Returns 204 if the error shows that
- * the write has taken effect, such as a 404 for a DELETE, `tryAgain` if it is temporary but not a timeout, and
- * otherwise `unknown`.
- *
- * @throws `error` itself, if the broker has rejected the retry
- */
 function interpretRetryError(error: unknown, method: string): RecoveryResult {
   if (error instanceof AlreadyApplied) return 204
   if (mayRetrySucceed(error)) return 'tryAgain'
@@ -120,14 +95,11 @@ const describeLostResponse = ({method, path}: RequestLine) =>
   `${method} ${path} was sent but got no response, so it may have taken effect.`
 
 /**
- * Creates the error for concurrent changes of which some have failed. The exit code is 3 if any change has succeeded,
- * and otherwise that of the first failure named. The message names every change whose response was lost or, if there is
- * none, the first failure.
+ * Creates the error for concurrent changes of which some have failed. The exit code is 3 if any has succeeded, and
+ * otherwise that of the first failure named. The message names every lost response or else the first failure.
  *
- * @param progress the start of the error message, which says what has succeeded. It must include its final punctuation.
- *   It is omitted if `doneCount` is 0.
- * @returns the combined error. If no change has succeeded and at most one response was lost, there is nothing to
- *   combine, and one of `failures` is returned unchanged.
+ * @param progress starts the message with what has succeeded, if anything has. It must include its final punctuation.
+ * @returns one of `failures` unchanged if no change has succeeded and at most one response was lost
  */
 export function toPartialFailure(progress: string, doneCount: number, failures: readonly ToolError[]): ToolError {
   const unknown = failures.filter((failure) => UnknownOutcome.findInCauses(failure))
@@ -141,12 +113,7 @@ export function toPartialFailure(progress: string, doneCount: number, failures: 
     : new ToolError(`${progress} ${details}`, 'partial', {cause})
 }
 
-/**
- * Returns a sentence that advises the user to check whether a write with an unknown outcome has taken effect, before
- * retrying it.
- *
- * @param verifyWith the command that shows whether the change took effect
- */
+/** Returns the advice after an unknown outcome. `verifyWith` is the command that shows whether a change took effect. */
 export const formatRetryAdvice = (verifyWith = "the broker's state") => `Check ${verifyWith} before you retry.`
 
 /** Describes, for an interrupted command, which changes were completed, in flight or not sent. */

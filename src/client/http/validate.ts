@@ -13,21 +13,13 @@ export type ResponseShape<T> = {readonly [field in keyof T]?: FieldType | `${Fie
 /** The start of an error message, such as `http://mq:15672 responded to GET /api/overview`. */
 export type ResponseSource = string
 
-/**
- * Returns a parsed response body as `T`.
- *
- * @throws UnexpectedResponse (69) unless it is an object of the given shape
- */
+/** Returns a body as `T`, or throws UnexpectedResponse (69) unless it is an object of the given shape. */
 export function validateObject<T>(value: unknown, shape: ResponseShape<T>, source: ResponseSource): T {
   assertShape(value, shape, source, '')
   return value as T
 }
 
-/**
- * Returns a parsed response body as `T[]`.
- *
- * @throws UnexpectedResponse (69) unless it is an array of objects of the given shape
- */
+/** Returns a body as `T[]`, or throws UnexpectedResponse (69) unless it is an array of objects of the given shape. */
 export function validateList<T>(value: unknown, shape: ResponseShape<T>, source: ResponseSource): T[] {
   if (!Array.isArray(value)) throw shapeError(source, 'the body', value, 'a list')
   value.forEach((item, index) => void assertShape(item, shape, source, `item ${index + 1}`))

@@ -1,16 +1,9 @@
 import {cachedDataVersionTag, setFlagsFromString} from 'node:v8'
 
-/**
- * The value of V8's `--wasm-tiering-budget` that postpones the optimisation of undici's HTTP parser, which would delay
- * rmqctl's exit. V8 optimises a WebAssembly function after running about this many bytes of its code. The value is near the
- * maximum of the flag, a 32-bit integer.
- */
+/** V8 optimises a function after running about this many bytes of its code. The flag is a 32-bit integer. */
 const maxBudget = 2_000_000_000
 
-/**
- * The defaults of V8's `--wasm-tiering-budget`: first that of Node.js 22 to 26, then that of Node.js 20. V8 cannot report
- * the value of a flag, so `withDelayedWasmTiering` tries each in turn to restore it.
- */
+/** The defaults of Node.js 22 to 26, and of Node.js 20. V8 cannot report a flag's value, so each is tried in turn. */
 const defaultBudgets = [13_000_000, 1_800_000]
 
 const setBudget = (budget: number) => setFlagsFromString(`--wasm-tiering-budget=${budget}`)

@@ -12,9 +12,8 @@ export interface ChangeOptions {
   /** Additional request headers. Values are sent as Latin-1, one byte per character. */
   headers?: Record<string, string>
   /**
-   * What to assume if a write was sent but its response was lost. With `undone` (not applied; the default for PUT and
-   * DELETE), the write is sent again. With `unknown` (the default for POST), it fails. Pass a function to look up the
-   * real outcome instead. With `--retries 0`, this option is ignored and the write fails.
+   * What to assume if the response is lost, or a function that finds out. The default is `undone` for PUT and DELETE,
+   * and `unknown` for POST. With `--retries 0`, this option is ignored and the write fails.
    */
   outcomeIfLost?: ChangeOutcome | (() => Promise<ChangeOutcome>)
 }
@@ -24,10 +23,7 @@ export interface WriterOptions {
   guards?: readonly GuardState[]
 }
 
-/**
- * Sends the writes of one HttpClient. It checks their preconditions (`Guard`), records each write in the ChangeTracker, and
- * decides whether to send a write again if its response is lost.
- */
+/** Sends the writes of one HttpClient, runs their guards, and records them in the ChangeTracker. */
 export class Writer {
   readonly #failover: Failover
   readonly #sender: Sender
@@ -40,28 +36,23 @@ export class Writer {
   }
 
   /**
-   * Sends a write (PUT, POST or DELETE), and returns the HTTP status. If the response is lost, `recoverChange` decides
-   * whether to send the write again.
+   * Sends a write, recovers it if the response is lost, and returns the HTTP status.
    *
-   * @param guard a precondition check for this write only, which runs after those added with `HttpClient.withGuard`
+   * @param guard a check for this write only, which runs after those of `HttpClient.withGuard`
    */
   sendChange(original: HttpRequest, outcomeIfLost: ChangeOptions['outcomeIfLost'], guard?: Guard): Promise<number> {
     const request = this.#observeChange(original, guard ? [...this.#guards, {guard}] : this.#guards)
     return this.#failover.changes.track(request, () => this.#sendWithRecovery(request, outcomeIfLost))
   }
 
-  /**
-   * Sends a write, such as a POST that fetches messages, and parses the response body. The write is not resent if the
-   * response is lost.
-   */
+  /** Sends a write and parses the response body. The write is not resent if the response is lost. */
   sendChangeAndRead(original: HttpRequest): Promise<ParsedBody> {
     const request = this.#observeChange(original, this.#guards)
     return this.#failover.changes.track(request, () => this.#sendAndParse(request))
   }
 
   /**
-   * Sends a POST without side effects, and parses the response. The precondition checks of `HttpClient.withGuard` run as for
-   * a write, but the POST is not recorded in the ChangeTracker.
+   * Sends a POST without side effects, and parses the response. It is guarded like a write, but not recorded as one.
    */
   async sendReadOnly(original: HttpRequest): Promise<ParsedBody> {
     try {
@@ -71,10 +62,6 @@ export class Writer {
     }
   }
 
-  /**
-   * Returns a copy of a write request that runs its precondition checks (`guards`) before each attempt, and adds itself to
-   * `ChangeTracker.inFlight` while the broker may be applying it.
-   */
   #observeChange(request: HttpRequest, guards: readonly GuardState[]): HttpRequest {
     const {delays, changes} = this.#failover
     return observeAttempts(request, {delays, guards, inFlight: changes.inFlight})

@@ -16,11 +16,9 @@ import {assertSupported} from '../versions.js'
 import {listContentsOrEmpty} from '../vhosts/contents.js'
 
 /**
- * Lists the bindings of a virtual host: `GET /api/bindings/{vhost}`. Like rabbitmqctl, returns an empty array for an
- * unknown virtual host.
+ * Lists bindings: `GET /api/bindings/{vhost}`. Like rabbitmqctl, returns none for an unknown virtual host.
  *
  * @param vhost `undefined` for all virtual hosts
- * @param fields the response fields to request
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export const list = (client: HttpClient, vhost: string | undefined, fields: string[]) =>
@@ -33,13 +31,12 @@ function fetchBindings<T extends Binding>(client: HttpClient, requestPath: strin
   return client.list<T>(requestPath, {columns: fields.join()}, shape)
 }
 
-/** The most exchanges whose bindings are requested one by one. Beyond it, one request for all bindings is cheaper. */
+/** Beyond this many exchanges, one request for all bindings is cheaper. */
 const maxPerExchangeRequests = 10
 
 /**
- * Lists the explicit bindings of a virtual host, omitting the implicit ones of the default exchange:
- * `GET /api/exchanges/{vhost}`, then `GET /api/exchanges/{vhost}/{name}/bindings/source` for each, or
- * `GET /api/bindings/{vhost}` if there are more than `maxPerExchangeRequests` exchanges.
+ * Lists the bindings of a virtual host, except the implicit ones of the default exchange: `GET /api/exchanges/{vhost}`,
+ * then the requests of `listDeclaredFrom`.
  *
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
@@ -49,11 +46,10 @@ export async function listDeclared(client: HttpClient, vhost: string, fields: st
 }
 
 /**
- * Lists the explicit bindings of the given source exchanges: `GET /api/exchanges/{vhost}/{name}/bindings/source` for each.
- * With few exchanges and many bindings, this takes the broker a third of the time of a full listing.
+ * Lists the explicit bindings of the given source exchanges: `GET /api/exchanges/{vhost}/{name}/bindings/source` for
+ * each. With few exchanges and many bindings, this takes the broker a third of the time of a full listing.
  *
- * @param listAll lists the bindings of all these exchanges at once; used if there are more than `maxPerExchangeRequests`
- *   exchanges, or if a name is not a valid path segment
+ * @param listAll used instead if there are many exchanges, or if a name is not a valid path segment
  */
 export async function listDeclaredFrom<T extends Binding>(
   client: HttpClient,
@@ -68,19 +64,14 @@ export async function listDeclaredFrom<T extends Binding>(
   return (await Promise.all(paths.map((requestPath) => fetchSourceBindings<T>(client, requestPath, fields)))).flat()
 }
 
-/** Fetches the bindings of one source exchange. Returns an empty array if the exchange has been deleted. */
 const fetchSourceBindings = async <T extends Binding>(client: HttpClient, requestPath: string, fields: string[]) =>
   (await ignoreNotFound(fetchBindings<T>(client, requestPath, fields))) ?? []
 
-/**
- * Lists the bindings whose source is the given exchange: `GET /api/exchanges/{vhost}/{name}/bindings/source`. Returns an
- * empty array if the exchange does not exist.
- */
+/** Lists an exchange's bindings, or none if it is missing: `GET /api/exchanges/{vhost}/{name}/bindings/source`. */
 export function listBySource(client: HttpClient, vhost: string, exchange: string): Promise<Binding[]> {
   return fetchSourceBindings(client, path`/exchanges/${vhost}/${exchange}/bindings/source`, bindingFields)
 }
 
-/** The fields that identify a binding. */
 export type BindingIdentity = Omit<Binding, 'properties_key'> & {vhost: string}
 
 type SourceAndDestination = Pick<BindingIdentity, 'vhost' | 'source' | 'destination_type' | 'destination'>
@@ -108,16 +99,12 @@ export async function listAttached(
   return responses.flat().filter(({source}) => source !== '')
 }
 
-/**
- * Lists the bindings between a source and a destination:
- * `GET /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`.
- */
+/** Lists the bindings between two objects: `GET /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`. */
 export const listBetween = (client: HttpClient, binding: SourceAndDestination) =>
   client.list<Binding>(toBindingPath(binding), {}, {routing_key: 'string', properties_key: 'string'})
 
 /**
- * Checks that a binding's source and destination exist: `GET /api/exchanges/{vhost}/{name}` and
- * `GET /api/queues/{vhost}/{name}`.
+ * Checks both ends of a binding: `GET /api/exchanges/{vhost}/{name}` and `GET /api/queues/{vhost}/{name}`.
  *
  * @throws NoSuchObject (65) naming the exchange or queue that does not exist
  */
@@ -138,8 +125,7 @@ export async function assertSourceAndDestinationExist(
 /**
  * Binds a queue or an exchange to an exchange: `POST /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`. Idempotent.
  *
- * @param outcomeIfLost called if the response is lost, to find out whether the binding was created. By default, the request
- *   is sent again.
+ * @param outcomeIfLost by default, the request is sent again
  * @throws InvalidName (65) if a name contains a newline
  * @throws ToolError (65) if an argument is null or binary
  */
@@ -156,8 +142,7 @@ export async function create(
 }
 
 /**
- * Deletes a binding, if it exists: `GET /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`, then
- * `DELETE …/{properties_key}`.
+ * Deletes a binding, if it exists: `DELETE /api/bindings/{vhost}/e/{source}/{q|e}/{destination}/{properties_key}`.
  *
  * @throws InvalidName (65) if a name contains a newline
  */

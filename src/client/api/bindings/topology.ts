@@ -8,8 +8,7 @@ import {listWithUnknownBindings} from '../queues/unavailable.js'
 import * as bindings from './index.js'
 
 /**
- * Fetches the exchanges and explicit bindings of a virtual host: `GET /api/exchanges/{vhost}` and
- * `GET /api/bindings/{vhost}`.
+ * Fetches all exchanges and explicit bindings: `GET /api/exchanges/{vhost}` and `GET /api/bindings/{vhost}`.
  *
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
@@ -27,9 +26,8 @@ export async function fetchTopology(client: HttpClient, vhost: string): Promise<
 }
 
 /**
- * Fetches the exchanges and bindings that a message can pass through from one exchange: `GET /api/exchanges/{vhost}/{name}`
- * and `…/bindings/source` for each exchange, and `GET /api/policies/{vhost}` if one has a policy. If more than
- * `maxNamedObjects` exchanges are reachable, it lists the exchanges and bindings of the whole virtual host instead.
+ * Fetches the exchanges and bindings reachable from one exchange: `GET /api/exchanges/{vhost}/{name}` and
+ * `…/bindings/source` for each, and `GET /api/policies/{vhost}` if one has a policy. If there are many, it lists all.
  */
 export async function fetchRouting(client: HttpClient, vhost: string, exchange: string): Promise<Routing> {
   let policies: Topology['policies'] | undefined

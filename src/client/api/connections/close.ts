@@ -60,8 +60,8 @@ export async function close(client: HttpClient, name: string, {header}: CloseRea
 }
 
 /**
- * Closes connections, eight at once or sequentially with a delay: `DELETE /api/connections/{name}` for each. A
- * connection that no longer exists counts as closed.
+ * Closes connections, if they still exist, eight at once or sequentially with a delay:
+ * `DELETE /api/connections/{name}`.
  *
  * @throws ToolError (3) if only some were closed
  */

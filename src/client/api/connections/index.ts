@@ -82,20 +82,14 @@ export async function listWithSharedNames<T extends {node: string; vhost: string
   return markDuplicateNames(await list(undefined), nameOf).filter((item) => item.vhost === vhost)
 }
 
-/**
- * Lists the connections of all protocols, including direct ones: `GET /api/connections` or
- * `GET /api/vhosts/{vhost}/connections`.
- */
+/** Lists the connections of all protocols, including direct ones: `GET /api/[vhosts/{vhost}/]connections`. */
 export const listAllProtocols = (client: HttpClient, fields: string[], vhost?: string): Promise<Connection[]> =>
   listFromStatistics<Connection>(client, 'connections', {vhost, fields}, {name: 'string'})
 
 const keyOf = ({node, name}: Connection) => JSON.stringify([node, name])
 const deduplicate = (connections: Connection[]) => [...new Map(connections.map((each) => [keyOf(each), each])).values()]
 
-/**
- * Lists the connections in the management statistics, plus the client connections that are too new to have statistics. The
- * new ones come from `listTracked`, and have no `protocol` field.
- */
+/** Includes the client connections that are too new to have statistics, which have no `protocol` field. */
 async function listKnown(client: HttpClient, fields: string[], vhost?: string): Promise<Connection[]> {
   const request = {vhost, fields: [...new Set([...fields, 'protocol', 'name', 'node'])]}
   const [listed, tracked] = await Promise.all([
@@ -115,26 +109,19 @@ const isUnreported = ({protocol}: Connection) => protocol === undefined
 interface ConnectionRequest {
   fields: string[]
   vhost?: string | undefined
-  /**
-   * The protocol whose connections the caller wants, such as `MQTT`. `awaitKnown` does not wait for the statistics of
-   * new connections whose port implies another protocol.
-   */
+  /** New connections whose port implies another protocol are not awaited. */
   protocol?: ProtocolName
   /** Whether the caller needs the statistics of new connections that use `protocol`. */
   needsStatistics: boolean
-  /**
-   * Whether the caller needs the `state` of connections that have no statistics yet. During a resource alarm, `awaitKnown`
-   * then waits for their statistics. Without an alarm, it assumes `running`.
-   */
+  /** Whether new connections need a `state`. It is awaited during an alarm, and otherwise assumed to be `running`. */
   needsState?: boolean
 }
 
 const hasStatisticsFields = (fields: string[]) => selectFields('connections', fields, 'tracking').length < fields.length
 
 /**
- * Lists the open connections. The API omits details of a new connection, such as its protocol, until its first
- * statistics arrive, so this waits up to about five seconds for them. It does not wait if only the protocol is needed
- * and the port implies it, as 1883 implies MQTT. It then sets `inferredProtocol` instead.
+ * The API omits details of a new connection, such as its protocol, until its first statistics, so this waits up to
+ * about five seconds. If only the protocol is needed and the port implies it, it sets `inferredProtocol` instead.
  */
 async function awaitKnown(client: HttpClient, request: ConnectionRequest): Promise<Connection[]> {
   const {fields, vhost, protocol, needsStatistics, needsState} = request
@@ -172,17 +159,11 @@ async function awaitKnown(client: HttpClient, request: ConnectionRequest): Promi
 
 const hasUnknownProtocol = (connection: Connection) => isUnreported(connection) && !connection.inferredProtocol
 
-/**
- * Whether the AMQP 1.0 plugin may be running, on a broker before 4.0. The plugin shares the port of AMQP 0-9-1, so the
- * protocol of a connection to that port is unknown until the connection has statistics.
- */
+/** Before 4.0, the AMQP 1.0 plugin shares the port of AMQP 0-9-1, so that port does not imply the protocol. */
 const mayShareAmqpPort = async (client: HttpClient) =>
   !(await nodeSupports(client, 'nativeAmqp10')) && mayRunPlugin(client, 'rabbitmq_amqp1_0')
 
-/**
- * Whether the cluster has an alarm, or its alarms are unknown. Without an alarm, a new connection is in the state
- * `running`; with one it is `blocking` (rabbit_reader.erl).
- */
+/** A new connection is `running` without an alarm, and `blocking` with one (rabbit_reader.erl). */
 const mayHaveAlarm = async (client: HttpClient) =>
   (await listAlarms(client).catch(ignoreError(ToolError)))?.length !== 0
 
@@ -195,11 +176,9 @@ const fetchConnections = (client: HttpClient, request: ConnectionRequest) =>
   )
 
 /**
- * Lists AMQP client connections, as rabbitmqctl does: `GET /api/connections`, and the requests of `listTracked`.
- * Stream, MQTT and direct connections are omitted.
+ * Lists AMQP client connections as rabbitmqctl does, without stream, MQTT and direct ones: `GET /api/connections`.
  *
- * @param fields the response fields to request. They must include `vhost` if the list is limited to one virtual host.
- * @param vhost defaults to all virtual hosts
+ * @param fields must include `vhost` if the list is limited to one virtual host
  * @throws StatisticsDisabled (69) if one of the fields needs statistics, and they are disabled
  */
 export async function list(client: HttpClient, fields: string[], vhost?: string): Promise<Connection[]> {
@@ -226,16 +205,12 @@ export async function list(client: HttpClient, fields: string[], vhost?: string)
   )
 }
 
-/**
- * Whether a connection belongs to an AMQP client on the network. 3.10.8 reports AMQP 1.0 connections as `direct`, and
- * its rabbitmqctl does not list them.
- */
+/** 3.10.8 reports AMQP 1.0 connections as `direct`, and its rabbitmqctl does not list them. */
 const isAmqpClient = ({protocol, type}: Connection) => type === 'network' && protocol?.startsWith('AMQP')
 
 /**
- * Lists the names of all open connections in a virtual host or on a node, of any protocol and including direct ones. If
- * the broker's connection tracking cannot be read (see `listTracked`), waits until new connections appear in the
- * statistics of `GET /api/connections`.
+ * Lists the names of the open connections of all protocols, including direct ones: `GET /api/connections`. If
+ * connection tracking cannot be read, waits until new connections appear in the statistics.
  *
  * @throws StatisticsDisabled (69) if the statistics are needed but disabled
  */
@@ -252,10 +227,7 @@ export async function listOpen(client: HttpClient, scope: {vhost: string} | {nod
   return connections.filter(isInScope).map(({name}) => name)
 }
 
-/**
- * Adds the client-provided name of its connection to each item, such as a channel or consumer: `GET /api/connections` or
- * `GET /api/vhosts/{vhost}/connections`.
- */
+/** Adds the client-provided name of its connection to each item: `GET /api/[vhosts/{vhost}/]connections`. */
 export async function withClientNames<T extends {user_provided_name?: string}>(
   client: HttpClient,
   items: readonly T[],
@@ -284,10 +256,7 @@ export function getClientName(connection: Partial<Connection>): string {
   return String(connection.user_provided_name || name || clientId || connection.container_id || '')
 }
 
-/**
- * Returns the names of the connections whose client address (such as `10.0.0.5:50123`) or client-provided name equals
- * `addressOrName`: `GET /api/connections`.
- */
+/** Finds connection names by client address (`10.0.0.5:50123`) or client-provided name: `GET /api/connections`. */
 export async function findByClient(client: HttpClient, addressOrName: string): Promise<string[]> {
   const fields = ['name', ...clientNameFields]
   const hasAddress = ({name}: Connection) => name.startsWith(`${addressOrName} -> `)
@@ -299,11 +268,7 @@ export async function findByClient(client: HttpClient, addressOrName: string): P
   return connections.filter((each) => hasName(each) || hasAddress(each)).map(({name}) => name)
 }
 
-/**
- * Lists the connections of a protocol: `GET /api/connections`.
- *
- * @throws StatisticsDisabled (69)
- */
+/** Lists the connections of a protocol: `GET /api/connections`. Throws StatisticsDisabled (69). */
 export async function listByProtocol(
   client: HttpClient,
   protocol: ProtocolName,
@@ -356,10 +321,7 @@ export interface MonitoredConnection extends Partial<Connection> {
   send_oct_details?: MetricDetails
 }
 
-/**
- * Lists the connections from which the broker receives the most bytes per second: `GET /api/connections`, or
- * `GET /api/vhosts/{vhost}/connections`.
- */
+/** Lists the connections that send the broker most bytes per second: `GET /api/[vhosts/{vhost}/]connections`. */
 export async function listBusiest(client: HttpClient, count: number, vhost?: string): Promise<MonitoredConnection[]> {
   const columns = `name,${clientNameFields},user,vhost,state,channels,recv_oct_details.rate,send_oct_details.rate`
   if (vhost !== undefined) {

@@ -17,10 +17,7 @@ const listenerProtocols = new Map<string, ProtocolName>([
   ['stomp/ssl', 'STOMP'],
 ])
 
-/**
- * The ports that IANA has assigned to AMQP. If the user may not see the broker's listeners, connections to these ports are
- * assumed to use AMQP.
- */
+/** IANA has assigned these ports to AMQP. They are assumed if the user may not see the broker's listeners. */
 const standardAmqpPorts = [5671, 5672]
 
 /** Removes the version from the `protocol` of a connection, such as `Web MQTT 3.1.1`. */
@@ -29,11 +26,10 @@ export const toProtocolName = (protocol: string): string => protocol.replace(/ \
 const toListenerKey = ({node, port}: Pick<TrackedConnection, 'node' | 'port'>) => `${node} ${port}`
 
 /**
- * Finds the protocols of connections that have no statistics yet, from their node and port. If no other connection to
- * that port has statistics, it reads the listeners: `GET /api/overview`.
+ * Infers the protocols of connections without statistics from their node and port, if necessary with
+ * `GET /api/overview`.
  *
- * @returns a function that gives the protocol of a connection, such as `MQTT`, or `undefined` if the port is unknown or
- *   ambiguous
+ * @returns a function that gives a protocol such as `MQTT`, or `undefined` if the port is unknown or ambiguous
  */
 export async function inferProtocols(
   client: HttpClient,

@@ -10,11 +10,7 @@ import {assertStatistics, hasStatistics} from '../statistics.js'
 import {nodeSupports} from '../versions.js'
 import * as vhosts from '../vhosts/index.js'
 
-/**
- * The maximum number of columns for listing all connections or channels of a large cluster in one request. A list with
- * more columns is requested per virtual host if possible, because several hundred thousand items would not fit into one
- * response.
- */
+/** With more columns, the several hundred thousand items of a large cluster would not fit into one response. */
 const maxNarrowColumns = 7
 
 interface StatisticsRequest {
@@ -25,18 +21,13 @@ interface StatisticsRequest {
   sampling?: object | undefined
 }
 
-/**
- * Whether at least one of `fields` appears in none of the objects of an API response. An empty response lacks every field.
- */
+/** An empty response lacks every field. */
 const lacksField = (items: readonly object[], fields: readonly string[]): boolean =>
   fields.some((field) => !items.some((item) => field.replace(/\..*/, '') in item))
 
 /**
- * Throws if a requested field is missing from all of `items` because management statistics are disabled. Without statistics,
- * some endpoints omit fields instead of failing, such as `GET /api/stream/connections`, and from 4.3 on
- * `GET /api/connections`.
- *
- * @throws StatisticsDisabled (69)
+ * Throws StatisticsDisabled (69) if all `items` lack a field because statistics are disabled. Some endpoints then omit
+ * fields instead of failing, such as `GET /api/stream/connections`, and from 4.3 on `GET /api/connections`.
  */
 export async function assertFieldsReported(
   client: HttpClient,
@@ -48,10 +39,9 @@ export async function assertFieldsReported(
 }
 
 /**
- * Lists the connections or channels in the statistics: `GET /api/vhosts/{vhost}/{resource}`, or `GET /api/{resource}`
- * for all virtual hosts. In a large cluster, a list with more than `maxNarrowColumns` columns is split by virtual host,
- * if the user may read every virtual host. A request that sets a period for rates (`sampling`) is never split: the
- * broker does not cache such results, so it would rebuild the cluster-wide list for each virtual host.
+ * Lists the connections or channels in the statistics: `GET /api/vhosts/{vhost}/{resource}` or `GET /api/{resource}`.
+ * In a large cluster, a wide list is split by virtual host, unless it has `sampling`: the broker does not cache such
+ * results, so it would rebuild the cluster-wide list for each virtual host.
  *
  * @throws StatisticsDisabled (69) if channels are requested and statistics are disabled
  */

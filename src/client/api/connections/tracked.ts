@@ -11,10 +11,7 @@ import * as session from '../session/index.js'
 import {noStatistics} from '../statistics.js'
 import {nodeSupports} from '../versions.js'
 
-/**
- * An entry of the broker's connection tracking, which records a connection of any protocol as soon as it is open. The
- * hosts and ports are parsed from the connection's name.
- */
+/** An entry of the broker's connection tracking, which records a connection of any protocol as soon as it is open. */
 export interface TrackedConnection {
   name: string
   node: string
@@ -26,10 +23,7 @@ export interface TrackedConnection {
   peer_port?: number
 }
 
-/**
- * The maximum number of users for which `listTracked` sends one request each to list their connections. With more
- * users, it is cheaper to wait until the connections appear in the statistics.
- */
+/** With more users, waiting for the statistics is cheaper than one request for each user. */
 const maxUserCount = 24
 
 /**
@@ -62,11 +56,8 @@ export async function listTracked(client: HttpClient, vhost?: string): Promise<T
 }
 
 /**
- * Lists the names of the users whose connections the authenticated user may see. For an administrator, `vhost`
- * restricts the list to the users with permissions in that virtual host.
- *
- * @returns `undefined` if there are more than `maxUserCount`, or if they cannot all be listed: by a monitoring user who is
- *   not an administrator, or if another backend, such as LDAP, may authenticate users
+ * Lists the users whose connections the caller may see, or returns `undefined` if there are too many or they cannot all
+ * be listed, as when another backend, such as LDAP, may authenticate users.
  */
 async function listUsernames(client: HttpClient, vhost: string | undefined): Promise<string[] | undefined> {
   const caller = await session.whoami(client)
@@ -88,9 +79,8 @@ async function listUsernames(client: HttpClient, vhost: string | undefined): Pro
 }
 
 /**
- * Whether a connection is open but has no statistics yet: it is missing from `GET /api/connections/{name}`, but present
- * in the broker's connection tracking (see `listTracked`). The request for a single connection fails for users without
- * the monitoring tag, so for them `GET /api/connections` is filtered by name instead.
+ * Whether a connection is tracked but has no statistics yet: `GET /api/connections/{name}`. That request fails without
+ * the monitoring tag, so `GET /api/connections` is then filtered by name instead.
  */
 export async function lacksStatistics(client: HttpClient, {name, user}: TrackedConnection): Promise<boolean> {
   const isListed = async (listPath: string, query: object = {}) => {
@@ -105,10 +95,7 @@ export async function lacksStatistics(client: HttpClient, {name, user}: TrackedC
   return isListed(hasList ? '/connections' : path`/connections/username/${user}`, noStatistics)
 }
 
-/**
- * Adds the hosts and ports that the name of a connection contains. A connection inside the broker is named after its
- * process, and is returned unchanged.
- */
+/** Adds the hosts and ports in a connection's name. A direct connection is named after its process, and has none. */
 export function withAddresses(connection: TrackedConnection): TrackedConnection {
   const [, peerHost, peerPort, host, port] =
     /^\[?([^\s\]]+)\]?:(\d+) -> \[?([^\s\]]+)\]?:(\d+)$/.exec(connection.name) ?? []
@@ -117,9 +104,8 @@ export function withAddresses(connection: TrackedConnection): TrackedConnection 
 }
 
 /**
- * Lists the ports on which the serving node accepts protocols other than AMQP. All its ports come from
- * `GET /api/health/checks/port-listener/0`, which fails for port 0 and names the ports in use. The AMQP ports to exclude
- * come from `GET /api/config/effective`.
+ * Lists the non-AMQP ports of the serving node: those that the failing `GET /api/health/checks/port-listener/0` names,
+ * except the AMQP ports in `GET /api/config/effective`.
  *
  * @returns `undefined` if the user is not an administrator, or the RabbitMQ version lacks `GET /api/config/effective`
  */

@@ -16,10 +16,7 @@ import {noStatistics} from '../statistics.js'
 export const create = (client: HttpClient, category: string, items: readonly JsonObject[]) =>
   createAll(client, {[category]: items})
 
-/**
- * Creates objects of several categories, such as `exchanges` and `bindings`, in one `POST /api/definitions`. With a single
- * request, a new exchange gets its bindings immediately after it is created.
- */
+/** Creates several categories in one `POST /api/definitions`, so that a new exchange gets its bindings at once. */
 export async function createAll(client: HttpClient, definitions: Record<string, readonly JsonObject[]>): Promise<void> {
   await deletionMarks.clearBeforeImport(client, definitions.exchanges ?? [])
   await client.post('/definitions', definitions, {outcomeIfLost: 'undone'})

@@ -72,10 +72,6 @@ type Export = Record<string, JsonObject[]>
 
 const fetchExport = (client: HttpClient) => client.get<Export>('/definitions', {}, categoriesShape)
 
-/**
- * Exports the definitions of one virtual host: `GET /api/definitions/{vhost}`. If `findVhostExport` cannot use that
- * endpoint, filters them from `GET /api/definitions`.
- */
 async function fetchVhostExport(client: HttpClient, vhost: string): Promise<Export> {
   const response = (await findVhostExport(client, vhost, vhostCategories)) ?? (await fetchExport(client))
   const {rabbit_version, rabbitmq_version} = response
@@ -108,10 +104,7 @@ export async function findVhostExport(
   return response && categories.every((category) => category in response) ? response : undefined
 }
 
-/**
- * Warns about each exported object that a later import could not recreate intact, because an argument is null, binary or
- * nested too deeply. Call it before writing the definitions to a file.
- */
+/** Warns about each object whose arguments an import could not recreate. Call it before writing a file. */
 export function warnOfUnwritable(client: HttpClient, definitions: Record<string, unknown>): void {
   for (const item of listArgumentOwners(definitions)) {
     const reason = describeUnwritable(item.arguments)

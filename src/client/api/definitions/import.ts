@@ -19,10 +19,8 @@ import {describeOwner, getItems, getKey, identityFields, listArgumentOwners, map
 
 /**
  * Imports definitions and waits for the broker to finish: `POST /api/definitions`. A failed import is not rolled back.
- *
- * New virtual hosts are imported first, in a separate request, and the full permissions that the API grants their creator
- * are reset. The main import comes last, because it may change the authenticated user's password or tags, so that later
- * requests would be refused.
+ * New virtual hosts come first, in a separate request, and their creator's permissions are reset. The main import comes
+ * last, because it may change the user's own password or tags, so that later requests would be refused.
  *
  * @throws VhostNotFound (65) on 3.x, if an object belongs to a virtual host that does not exist
  * @throws UnsupportedFeature (69) before any change, for definitions that the RabbitMQ version would ignore
@@ -59,10 +57,8 @@ export async function importAll(client: HttpClient, file: JsonObject): Promise<v
 }
 
 /**
- * Checks that the RabbitMQ version can import the definitions: `GET /api/overview`, `GET /api/nodes` and
- * `GET /api/vhosts`, as far as needed.
+ * Checks that the broker can import the definitions: `GET /api/overview`, `GET /api/nodes` and `GET /api/vhosts`.
  *
- * @param newVhosts the virtual hosts of the definitions that do not exist yet
  * @throws UnsupportedFeature (69) if the broker would reject or ignore a part of the definitions
  * @throws NothingChanged (65) if the `arguments` of a queue, exchange or binding contain null
  */
@@ -108,18 +104,10 @@ export async function assertImportable(
   await assertSupported(client, updates)
 }
 
-/**
- * Converts a metadata value of a virtual host to text, to tell whether an import would change it. The strings
- * `undefined` and `classic` become '', because some RabbitMQ versions export them for a field that was never set.
- */
+/** Some RabbitMQ versions export `undefined` or `classic` for a field that was never set. */
 const toMetadataText = (value: Json | undefined) => String(value ?? '').replace(/^(undefined|classic)$/, '')
 
-/**
- * Creates the new virtual hosts of an import, and resets the full permissions that the API grants their creator.
- *
- * @returns a PermissionCleanupError if the reset has failed, for the caller to throw after the rest of the import. Returns
- *   none if the imported `permissions` will overwrite those of the creator anyway.
- */
+/** Returns a PermissionCleanupError instead of throwing it, so that the rest of the import runs first. */
 async function importNewVhosts(client: HttpClient, items: JsonObject[], permissions: JsonObject[]) {
   const names = items.map(({name}) => String(name))
   try {
@@ -138,11 +126,7 @@ async function importNewVhosts(client: HttpClient, items: JsonObject[], permissi
   }
 }
 
-/**
- * Creates virtual hosts one by one.
- *
- * @throws PermissionCleanupError only after all of them have been created
- */
+/** Throws a PermissionCleanupError only after all the virtual hosts have been created. */
 async function createSeparately(client: HttpClient, items: JsonObject[]): Promise<void> {
   const errors: PermissionCleanupError[] = []
   for (const item of items)
@@ -160,8 +144,7 @@ function toVhostMetadata(item: JsonObject) {
 }
 
 /**
- * Whether importing the definitions is known to be a no-op, by comparison with `GET /api/definitions`. Objects, fields
- * and categories that `definitions` has, but the broker's export lacks, count as changes.
+ * Whether importing the definitions is known to be a no-op, by comparison with `GET /api/definitions`.
  *
  * @param vhost the only virtual host that the definitions concern, if they come from `selectVhost`
  */
@@ -197,10 +180,7 @@ function matchesStored(category: string, item: JsonObject, stored: JsonObject): 
   return [...fields, ...defaultedFields].every(([name, value]) => name in current && isSameJson(value, current[name]))
 }
 
-/**
- * Lists the fields of an object in a definitions file, including those nested in its `metadata`. Limits, which rabbitmqctl
- * exports as a list of pairs, become an object.
- */
+/** Includes the fields in `metadata`. Limits, which rabbitmqctl exports as a list of pairs, become an object. */
 function listFields({metadata = {}, ...item}: JsonObject): [string, Json][] {
   const entries = [...Object.entries(item), ...Object.entries(isObject(metadata) ? metadata : {metadata})]
   const isPairs = (value: Json) => Array.isArray(value) && value.every(Array.isArray)
@@ -210,10 +190,7 @@ function listFields({metadata = {}, ...item}: JsonObject): [string, Json][] {
   ])
 }
 
-/**
- * Converts the definition of an operator policy to an object. Up to 4.0 rabbitmqctl exports the definition of an
- * operator policy as a list of pairs, such as `[["max-length",3]]`, which no version can import.
- */
+/** Up to 4.0, rabbitmqctl exports an operator policy's definition as a list of pairs, which no version can import. */
 function repairOperatorPolicy(parameter: JsonObject): JsonObject {
   const {component, value} = parameter
   if (component !== 'operator_policy' || !isObject(value) || !Array.isArray(value.definition)) return parameter
@@ -230,10 +207,7 @@ function toImportError(reason: string, hasNewVhosts: boolean): ToolError {
 
 const partialImportNotice = 'Some of the definitions may have been imported.'
 
-/**
- * Removes the Erlang binary syntax from the broker's reason. 4.0.5 prints some reasons as Erlang terms, such as
- * `<<"Validation failed\n">>`.
- */
+/** 4.0.5 prints some reasons as Erlang terms, such as `<<"Validation failed\n">>`. */
 function unquoteBinary(reason: string): string {
   const [, quoted] = /^<<(".*")>>$/s.exec(reason) ?? []
   try {

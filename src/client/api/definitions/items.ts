@@ -19,10 +19,7 @@ export const identityFields: Record<string, string[]> = {
   bindings: ['vhost', 'source', 'destination_type', 'destination', 'routing_key', 'arguments'],
 }
 
-/**
- * The lists of a definitions file that are exported and imported for a single virtual host. Permissions are excluded,
- * because they depend on users, which are cluster-wide.
- */
+/** The categories of a single virtual host. Permissions are excluded, because they depend on cluster-wide users. */
 export const vhostCategories = ['parameters', 'policies', 'queues', 'exchanges', 'bindings'] as const
 
 /** Returns the objects that can have arguments: queues, exchanges and bindings. */
@@ -51,19 +48,13 @@ export function selectVhost(definitions: JsonObject, vhost: string): Record<stri
   return selected
 }
 
-/**
- * Returns the objects in one category of definitions, such as `queues`. Entries that are null, strings, numbers or
- * booleans are skipped; the broker rejects them.
- */
+/** Returns the objects in one category. Entries that are not objects are skipped; the broker rejects them. */
 export const getItems = (definitions: Record<string, unknown>, category: string): JsonObject[] => {
   const items = definitions[category]
   return Array.isArray(items) ? items.filter((item) => item !== null && typeof item === 'object') : []
 }
 
-/**
- * Returns a copy of definitions in which each object is converted by the function that `maps` has for its category, such
- * as `queues`.
- */
+/** Copies definitions, and converts each object with the function that `maps` has for its category. */
 export const mapItems = (definitions: JsonObject, maps: Record<string, (item: JsonObject) => JsonObject>): JsonObject =>
   mapValues(definitions, (items, category) => {
     const map = Object.hasOwn(maps, category) && maps[category]

@@ -12,32 +12,25 @@ import * as parameters from '../parameters.js'
  */
 export const component = 'exchange-delete-in-progress'
 
-/** The broker's `exchange-delete-in-progress` runtime parameter, which is named after the exchange that is being deleted. */
+/** A mark, which is named after its exchange. */
 export interface DeletionMark {
   vhost: string
   name: string
 }
 
-/**
- * Lists the runtime parameters that mark exchanges as being deleted, in all virtual hosts visible to the user:
- * `GET /api/parameters/exchange-delete-in-progress`. Requires the policymaker tag.
- */
+/** Lists the marks, which needs the policymaker tag: `GET /api/parameters/exchange-delete-in-progress`. */
 export const list = (client: HttpClient) =>
   client.list<DeletionMark>(path`/parameters/${component}`, {}, {name: 'string'})
 
-/**
- * Clears the matching runtime parameters that mark exchanges as being deleted, so that their exchanges can be declared
- * again: `GET /api/parameters/exchange-delete-in-progress`, then `DELETE …/{vhost}/{name}` for each.
- */
+/** Clears the matching marks: `DELETE /api/parameters/exchange-delete-in-progress/{vhost}/{name}` for each. */
 export async function clear(client: HttpClient, predicate: (mark: DeletionMark) => boolean): Promise<void> {
   for (const {vhost, name} of (await list(client)).filter(predicate))
     await ignoreNotFound(parameters.clear(client, {vhost, component, name}))
 }
 
 /**
- * Clears the `exchange-delete-in-progress` marks (runtime parameters) of the exchanges that an import is about to create,
- * with the requests of `clear`. Does nothing if the user may not list marks, since the broker rejects that user's import
- * too.
+ * Clears the marks of the exchanges that an import is about to create, with the requests of `clear`. Does nothing if
+ * the user may not list marks, since the broker rejects that user's import too.
  */
 export async function clearBeforeImport(client: HttpClient, exchanges: readonly JsonObject[]): Promise<void> {
   if (exchanges.length === 0) return
@@ -46,10 +39,7 @@ export async function clearBeforeImport(client: HttpClient, exchanges: readonly 
   await clear(client, isImported).catch(ignoreStatus(401, 403))
 }
 
-/**
- * Returns the `clear_parameter` command line that removes the `exchange-delete-in-progress` runtime parameter of an
- * exchange. An interrupted deletion leaves that parameter behind, and it prevents the exchange from being created again.
- */
+/** Returns the `clear_parameter` command line that removes a mark. */
 export function toClearCommandArgs({vhost, name}: DeletionMark): string[] {
   return ['clear_parameter', '-p', vhost, '--', component, name]
 }

@@ -13,11 +13,9 @@ import * as vhosts from '../vhosts/index.js'
 import * as deletionMarks from './deletion_marks.js'
 
 /**
- * Lists the exchanges of a virtual host: `GET /api/exchanges/{vhost}`. Like rabbitmqctl, returns an empty array for an
- * unknown virtual host.
+ * Lists exchanges: `GET /api/exchanges/{vhost}`. Like rabbitmqctl, returns none for an unknown virtual host.
  *
  * @param vhost `undefined` for all virtual hosts
- * @param fields the response fields to request
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export function list(client: HttpClient, vhost: string | undefined, fields: string[]): Promise<Exchange[]> {
@@ -27,8 +25,7 @@ export function list(client: HttpClient, vhost: string | undefined, fields: stri
 }
 
 /**
- * Lists the names of the exchanges that start with a prefix: `GET /api/exchanges/{vhost}`. The broker filters the names, but
- * if 500 or more match, all exchanges are listed and filtered here.
+ * Lists the names of the exchanges that start with a prefix: `GET /api/exchanges/{vhost}`.
  *
  * @param prefix only letters and hyphens, because it is put into a regular expression unescaped
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
@@ -62,10 +59,8 @@ export async function listTypes(client: HttpClient): Promise<string[]> {
 }
 
 /**
- * Fetches an exchange: `GET /api/exchanges/{vhost}/{name}`, and `GET /api/vhosts/{vhost}` after a 404. The default
- * exchange is addressed as `amq.default`.
+ * Fetches an exchange, or `undefined` if it does not exist: `GET /api/exchanges/{vhost}/{name}`.
  *
- * @returns `undefined` if the exchange does not exist
  * @throws VhostNotFound (65)
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
@@ -75,20 +70,12 @@ export async function find(client: HttpClient, vhost: string, name: string): Pro
   return exchange
 }
 
-/**
- * Fetches an exchange in a virtual host that is known to exist: `GET /api/exchanges/{vhost}/{name}`. Returns `undefined`
- * if the exchange does not exist.
- */
+/** Like `find`, for a virtual host that is known to exist: `GET /api/exchanges/{vhost}/{name}`. */
 export function findInKnownVhost(client: HttpClient, vhost: string, name: string): Promise<Exchange | undefined> {
   return ignoreNotFound(client.get<Exchange>(path`/exchanges/${vhost}/${name || 'amq.default'}`, {}, {name: 'string'}))
 }
 
-/**
- * Fetches an exchange that must exist: `GET /api/exchanges/{vhost}/{name}`. If the exchange is missing, the error suggests a
- * similar name from `GET /api/exchanges/{vhost}`.
- *
- * @throws ToolError (65) if the exchange does not exist
- */
+/** Fetches an exchange: `GET /api/exchanges/{vhost}/{name}`. Throws a ToolError (65) if it does not exist. */
 export async function get(client: HttpClient, vhost: string, name: string): Promise<Exchange> {
   const exchange = await find(client, vhost, name)
   if (exchange) return exchange
@@ -102,12 +89,11 @@ export async function get(client: HttpClient, vhost: string, name: string): Prom
 export type ExchangeDeclaration = Pick<Exchange, 'type' | 'durable' | 'auto_delete' | 'internal' | 'arguments'>
 
 /**
- * Declares an exchange: `PUT /api/exchanges/{vhost}/{name}`. An existing exchange is unchanged, and success does not prove
- * that it has the requested properties, because the broker does not compare them all.
+ * Declares an exchange: `PUT /api/exchanges/{vhost}/{name}`. An existing exchange is unchanged, and success does not
+ * prove that it has the requested properties, because the broker does not compare them all.
  *
  * @throws VhostNotFound (65)
- * @throws ToolError (77) if the user lacks permissions, or may not clear the `exchange-delete-in-progress` runtime parameter
- *   left by an interrupted deletion
+ * @throws ToolError (77) if the user lacks permissions, or may not clear the mark of an interrupted deletion
  */
 export async function declare(
   client: HttpClient,
@@ -126,10 +112,9 @@ export async function declare(
 }
 
 /**
- * Declares an exchange with a request that the caller builds. Verifies a creation with `GET /api/exchanges/{vhost}/{name}`.
+ * Declares an exchange with the caller's request, and verifies a creation with `GET /api/exchanges/{vhost}/{name}`.
  *
- * @param send sends `PUT /api/exchanges/{vhost}/{name}` and returns its status; called again if the
- *   `exchange-delete-in-progress` runtime parameter of an interrupted deletion had to be cleared first
+ * @param send sends the PUT and returns its status; called again if a deletion mark had to be cleared
  */
 export async function declareWith(
   client: HttpClient,

@@ -36,14 +36,12 @@ export const encodePayload = (bytes: Buffer): Pick<Message, 'payload' | 'payload
     ? {payload: bytes.toString(), payload_encoding: 'string'}
     : {payload: bytes.toString('base64'), payload_encoding: 'base64'}
 
-/** A message fetched from a queue. */
 export type ReceivedMessage = Message & {
   /** The size of the whole payload, even if `payload` is truncated. */
   payload_bytes: number
   redelivered: boolean
   /** The number of messages that remained in the queue. */
   message_count: number
-  /** The queue that the message was fetched from. */
   queue: string
 }
 
@@ -97,9 +95,8 @@ async function toPublishError(
 }
 
 /**
- * Finds an unavailable queue to which a message may be routed. Sends `GET /api/nodes`, and only if a node is down, reads the
- * queues and follows the bindings from the message's exchange. `isCertain` in the result is false if routing to the queue
- * depends on headers or on a plugin's exchange type.
+ * Finds an unavailable queue to which a message may be routed, if `GET /api/nodes` shows that a node is down.
+ * `isCertain` is false if routing to the queue depends on headers or on a plugin's exchange type.
  */
 export async function findDownReceiver(
   client: HttpClient,
@@ -116,16 +113,10 @@ export async function findDownReceiver(
   return queue && {queue, isCertain: routing.findCertainQueues(source, {routingKey}).has(queue.name)}
 }
 
-/**
- * What happens to fetched messages: `keep` requeues them, `remove` acknowledges them, and `reject` dead-letters them,
- * or drops them if the queue has no dead letter exchange.
- */
+/** `keep` requeues fetched messages, `remove` acknowledges them, and `reject` dead-letters or drops them. */
 export type AckMode = 'keep' | 'remove' | 'reject'
 
-/**
- * The API's `ackmode` for each AckMode. `reject_requeue_true` is never used, because the broker would count each of its
- * requeues as a failed delivery.
- */
+/** `reject_requeue_true` is never used, because the broker would count each of its requeues as a failed delivery. */
 const apiAckModes = {keep: 'ack_requeue_true', remove: 'ack_requeue_false', reject: 'reject_requeue_false'} as const
 
 /**
@@ -134,10 +125,7 @@ const apiAckModes = {keep: 'ack_requeue_true', remove: 'ack_requeue_false', reje
  * the messages. The cause is not certain, because other crashes also produce an empty 500.
  */
 export class UnreadableMessages extends HttpError {
-  /**
-   * Converts a 500 without a reason, in response to fetching messages, to UnreadableMessages. Returns any other error
-   * unchanged.
-   */
+  /** Converts a 500 without a reason, and returns any other error unchanged. */
   static from(error: unknown, queue: string, count: number, ackMode: AckMode): unknown {
     if (!HttpError.is(error, 500) || error.reason !== '') return error
     const outcomes = {keep: 'requeued', remove: 'removed', reject: 'dead-lettered or dropped'}
@@ -212,8 +200,7 @@ const propertyTypes: Readonly<Record<string, 'text' | 'number'>> = {
 const propertyNames = Object.keys(propertyTypes)
 
 /**
- * Converts the value of a message property from the command line to its AMQP type. `expiration` is a string, even though it
- * is numeric.
+ * Converts the value of a message property from the command line to its AMQP type.
  *
  * @throws ToolError (64) for an invalid number, or an unknown property, which the broker would silently drop
  */

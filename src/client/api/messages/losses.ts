@@ -3,11 +3,7 @@ import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import {findAmbiguousEntry, isBinary} from '../../table_values.js'
 import type {Message, MessageProperties, ReceivedMessage} from './index.js'
 
-/**
- * Returns why the management API could not republish a header value of a fetched message, or `undefined` if it could. The
- * API cannot publish null, and returns it as the string `undefined`. It also replaces bytes that are not UTF-8 with a text
- * that describes them.
- */
+/** The API cannot publish null, and returns it as `undefined`. It replaces non-UTF-8 bytes with a description. */
 const describeUnpublishable = (value: Json): string | undefined => {
   if (value === null || value === 'undefined') return 'is null, or the text undefined'
   return describeBinary(value)
@@ -16,9 +12,8 @@ const describeUnpublishable = (value: Json): string | undefined => {
 const describeBinary = (value: Json): string | undefined => (isBinary(value) ? 'contains binary data' : undefined)
 
 /**
- * Returns a phrase such as `may be a timestamp, …` if a number in a message header may really be an AMQP timestamp or
- * decimal, which republishing would alter. The management API renders both as plain numbers: the decimal 3.14 becomes
- * `2.314`, with its scale before the point.
+ * The API renders AMQP timestamps and decimals as plain numbers, so republishing would alter them. The decimal 3.14
+ * becomes `2.314`, with its scale before the point.
  */
 function describeAmbiguousNumber(value: Json): string | undefined {
   const text = value instanceof Float ? `${value.value}.0` : typeof value === 'number' ? String(value) : ''
@@ -28,10 +23,7 @@ function describeAmbiguousNumber(value: Json): string | undefined {
     : undefined
 }
 
-/**
- * Returns the phrase `may contain binary data` if text has the replacement character U+FFFD, or else `undefined`. 3.10.8
- * substitutes it for bytes that are not UTF-8 in a message property or header name.
- */
+/** 3.10.8 substitutes U+FFFD for bytes that are not UTF-8 in a message property or header name. */
 const describeReplaced = (text: Json): string | undefined =>
   typeof text === 'string' && text.includes('\ufffd') ? 'may contain binary data' : undefined
 
@@ -40,7 +32,6 @@ const describeReplacedName = (table: Json): string | undefined =>
 
 type ValueCheck = (value: Json) => string | undefined
 
-/** Calls `check` on a header value and on every value nested in it, and returns the first problem that `check` describes. */
 function findProblem(value: Json, check: ValueCheck): string | undefined {
   const children = Array.isArray(value) ? value : isObject(value) ? Object.values(value) : []
   return children.map((child) => findProblem(child, check)).find(Boolean) ?? check(value)
@@ -69,8 +60,7 @@ export function omitUnpublishable(table: JsonObject): JsonObject {
 const maxRequestBytes = 8_000_000
 
 /**
- * Returns why republishing a message over the management API may fail or alter it, or `undefined` if no reason is
- * known.
+ * Returns why republishing a message may fail or alter it, or `undefined` if no reason is known.
  *
  * @param findUser returns the name of the user that would publish it; called only if the message has a `user_id`
  */

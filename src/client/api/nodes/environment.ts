@@ -11,20 +11,13 @@ import type {HttpClient} from '../../http/client.js'
  */
 export const getText = (client: HttpClient): Promise<string> => client.getText('/config/effective')
 
-/**
- * Fetches the application environment of the serving node as printed Erlang terms: `GET /api/config/effective`. Returns
- * `undefined` if the endpoint does not exist or the user may not read it.
- */
+/** Like `getText` (`GET /api/config/effective`), but returns `undefined` if the endpoint is missing or forbidden. */
 export const findText = (client: HttpClient): Promise<string | undefined> =>
   getText(client)
     .catch(ignoreError(MissingFromApi))
     .catch(ignoreStatus(401, 403, 404))
 
-/**
- * Fetches one setting of the application `rabbit`, such as `max_message_size`: `GET /api/config/effective`.
- *
- * @returns `undefined` if the setting is not set or cannot be read
- */
+/** Fetches a setting of `rabbit`, or `undefined` if it is unset or unreadable: `GET /api/config/effective`. */
 export async function findSetting(client: HttpClient, name: string): Promise<Term | undefined> {
   const text = await findText(client)
   return text === undefined ? undefined : getProplistValue(parseTerm(text), 'rabbit', name)

@@ -10,9 +10,7 @@ import * as overview from '../overview.js'
 import {assertStatistics, hasStatistics, noStatistics} from '../statistics.js'
 import * as vhosts from '../vhosts/index.js'
 
-/**
- * An item of `GET /api/nodes`. A node that is stopped or has just started may have only `name`, `type` and `running`.
- */
+/** An item of `GET /api/nodes`. A stopped or just started node may have only `name`, `type` and `running`. */
 export interface ClusterNode {
   name: string
   type: 'disc' | 'ram'
@@ -54,10 +52,7 @@ const isMetadata = (field: string) => findSource('nodes', field) === 'metadata'
 
 const shape = {partitions: 'list?', applications: 'list?', enabled_plugins: 'list?'} as const
 
-/**
- * How long to wait for the first statistics of a node, which appear 5 to 10 seconds after it has booted (seen on
- * 4.2.5).
- */
+/** The first statistics of a node appear 5 to 10 seconds after it has booted (seen on 4.2.5). */
 const statisticsTimeoutMs = 15_000
 const pollIntervalMs = 500
 
@@ -65,10 +60,7 @@ const pollIntervalMs = 500
 export const lacksStatistics = (node: Partial<ClusterNode>): boolean =>
   node.running === true && Object.entries(node).every(([field, value]) => value === undefined || isMetadata(field))
 
-/**
- * Repeats a request for nodes until its response has their statistics, as judged by `until`. After 15 seconds, or at once if
- * statistics are disabled, returns the response as it is.
- */
+/** After the timeout, or at once if statistics are disabled, the response is returned as it is. */
 async function awaitStatistics<T>(client: HttpClient, request: () => Promise<T>, until: (response: T) => boolean) {
   const initial = await request()
   if (until(initial) || !(await hasStatistics(client))) return initial
@@ -90,17 +82,10 @@ export function list<T extends Partial<ClusterNode> = ClusterNode>(client: HttpC
   return isLive ? request() : awaitStatistics(client, request, (members) => !members.some(lacksStatistics))
 }
 
-/**
- * How long a booting node may take to start its plugins. If an enabled plugin is still not running after this uptime,
- * rmqctl assumes that it was enabled with --offline, and does not wait for it.
- */
+/** A plugin that is still not running after this uptime is assumed to have been enabled with --offline. */
 const maxBootMs = 120_000
 
-/**
- * Whether a node is still starting its plugins: its `applications` lack the management agent or, within `maxBootMs` of
- * its start, at least one enabled plugin. A node reports statistics as soon as the management agent runs, which can be
- * long before the other plugins do.
- */
+/** A node reports statistics as soon as the management agent runs, which can be long before the other plugins do. */
 function isBooting({applications, enabled_plugins: plugins = [], uptime = maxBootMs}: ClusterNode): boolean {
   const expected = ['rabbitmq_management_agent', ...(uptime < maxBootMs ? plugins : [])]
   return applications !== undefined && expected.some((plugin) => applications.every(({name}) => name !== plugin))
@@ -199,10 +184,6 @@ export async function qualifyName(client: HttpClient, name: string): Promise<str
   return otherMatches.length === 0 ? match : name
 }
 
-/**
- * Lists the names of the running nodes: `GET /api/nodes`. If the user may not list nodes, takes the names from the field
- * `cluster_state` of `GET /api/vhosts`.
- */
 async function listRunningForAnyUser(client: HttpClient): Promise<string[]> {
   const names = await listRunning(client).catch(ignoreStatus(401, 403))
   if (names) return names
@@ -214,11 +195,7 @@ async function listRunningForAnyUser(client: HttpClient): Promise<string[]> {
   )
 }
 
-/**
- * Checks that a node is a cluster member, running or not: `GET /api/nodes`.
- *
- * @throws NodeNotRunning (69) if it is not a member
- */
+/** Checks that a node is a cluster member, running or not: `GET /api/nodes`. Throws NodeNotRunning (69) if not. */
 export async function assertMember(client: HttpClient, name: string): Promise<void> {
   const nodes = await list(client, ['name'])
   if (nodes.some((node) => node.name === name)) return
@@ -238,21 +215,14 @@ export async function listLogFiles(client: HttpClient, name: string): Promise<st
   throw new ToolError(`node ${name} does not report its log files: check that it is running.`, 'unavailable')
 }
 
-/**
- * The memory use of a node in bytes, by category. `total` has the node's whole memory use as measured by each
- * calculation strategy, such as `rss`. `strategy` names the one that the node uses.
- */
+/** Memory use in bytes, by category. `total` is keyed by strategy, such as `rss`; `strategy` is the one in use. */
 export interface MemoryBreakdown {
   strategy: string
   total: Record<string, number>
   [category: string]: number | string | Record<string, number>
 }
 
-/**
- * Fetches the memory breakdown of a node: `GET /api/nodes/{name}/memory`.
- *
- * @throws ToolError (69) if the node does not respond in time
- */
+/** Fetches `GET /api/nodes/{name}/memory`. Throws a ToolError (69) if the node does not respond in time. */
 export async function getMemory(client: HttpClient, name: string): Promise<MemoryBreakdown> {
   const {memory} = await client.get<{memory: MemoryBreakdown | 'not_available'}>(path`/nodes/${name}/memory`)
   if (memory === 'not_available')
@@ -272,9 +242,7 @@ export interface MonitoredNode extends Partial<ClusterNode> {
   proc_total?: number
 }
 
-/**
- * Lists the nodes with their resource usage: `GET /api/nodes`. Returns an empty array if the user may not list nodes.
- */
+/** Lists the nodes with their resource usage, or none if the user may not list nodes: `GET /api/nodes`. */
 export async function listUsage(client: HttpClient): Promise<MonitoredNode[]> {
   const columns = 'name,running,mem_used,mem_limit,mem_alarm,disk_free,disk_free_limit,disk_free_alarm,partitions'
   const nodes = await client.list<MonitoredNode>('/nodes', {columns}, {name: 'string'}).catch(ignoreStatus(401, 403))

@@ -38,10 +38,9 @@ export async function listActive(client: HttpClient, node: string): Promise<Plug
 }
 
 /**
- * Lists the enabled plugins of a node and their dependencies, reflecting even a change made in the last few seconds.
- * The plugin list comes from the node's statistics, which lag, so it is compared with the running applications in
- * `GET /api/config/effective`. If those cannot be read, as for any node but the serving node, it waits for the next
- * refresh of the statistics.
+ * Like `listActive`, but reflects even a change in the last few seconds. Statistics lag, so they are compared with
+ * `GET /api/config/effective`. If that cannot be read, as for any but the serving node, it waits for their next
+ * refresh.
  */
 export async function listCurrent(client: HttpClient, node: string): Promise<Plugin[]> {
   if ((await findEnvironment(client, node)) === undefined) await nodes.awaitNextStatistics(client, node)
@@ -78,10 +77,7 @@ async function getStatistics(client: HttpClient, node: string) {
 export const isPlugin = ({name, isExplicit}: Plugin) =>
   isExplicit || (name.startsWith('rabbitmq_') && !libraries.has(name))
 
-/**
- * Maps a plugin to a pattern for the names of the plugins that depend on it, since the API does not report dependencies.
- * `staysEnabled` already assumes that `NAME_management` and `NAME_examples` depend on `NAME`, so those need no entry.
- */
+/** The API does not report dependencies. `NAME_management` and `NAME_examples` need no entry under `NAME`. */
 const dependents = new Map([
   ['rabbitmq_management', /_management$|^rabbitmq_(top|tracing)$/],
   ['rabbitmq_management_agent', /_management$|^rabbitmq_(top|tracing|prometheus)$/],
@@ -91,10 +87,8 @@ const dependents = new Map([
 ])
 
 /**
- * Whether a plugin is known to start again when its node restarts, because it or a plugin that depends on it is explicitly
- * enabled. That it runs now proves nothing: a plugin disabled with `--offline` runs until the restart.
- *
- * @param active the plugins of the node, from `listActive`
+ * Whether a plugin is known to start again when its node restarts, because it or a plugin that depends on it is
+ * explicitly enabled. That it runs now proves nothing: a plugin disabled with `--offline` runs until the restart.
  */
 export function staysEnabled(name: string, active: readonly Plugin[]): boolean {
   const enablers = ['', '_management', '_examples'].map((suffix) => name + suffix)
@@ -103,7 +97,6 @@ export function staysEnabled(name: string, active: readonly Plugin[]): boolean {
   )
 }
 
-/** The plugins that rmqctl's operations need. */
 export type RequiredPlugin = 'rabbitmq_federation' | 'rabbitmq_shovel' | 'rabbitmq_shovel_management'
 
 /**

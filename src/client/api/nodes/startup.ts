@@ -29,11 +29,6 @@ export async function findBlocker(client: HttpClient, name: string | undefined):
   }
 }
 
-/**
- * Whether a cluster member is running: `GET /api/nodes`.
- *
- * @throws NodeNotRunning if the node is not in the cluster
- */
 async function isRunning(client: HttpClient, node: string, servingNode: string | undefined): Promise<boolean> {
   const member = (await nodes.list(client, ['name', 'running'])).find(({name}) => name === node)
   if (!member) throw new NodeNotRunning(node, client.url, servingNode)
@@ -51,14 +46,10 @@ async function isReady(client: HttpClient, node: string | undefined): Promise<bo
   return listeners?.some((listener) => listener.node === node && isClientProtocol(listener.protocol)) ?? true
 }
 
-/**
- * Whether a listener's protocol, as `GET /api/overview` names it, is a messaging protocol such as `amqp`, or `http/web-mqtt`
- * over WebSockets. False for `clustering` and the other HTTP listeners, such as `http/prometheus`.
- */
+/** Whether a listener's protocol is for messaging, like `amqp` or `http/web-mqtt` and unlike `http/prometheus`. */
 export const isClientProtocol = (protocol: string) =>
   /^https?\/web-/.test(protocol) || !/^(clustering|https?)\b/.test(protocol)
 
-/** Whether an error may be transient while the broker starts. */
 function isExpectedDuringBoot(error: ToolError): boolean {
   if (error instanceof NodeNotRunning) return false
   if (error instanceof TimedOut) return error.limit !== 'deadline'

@@ -25,10 +25,7 @@ interface StatusOverview {
   disable_stats?: boolean
 }
 
-/**
- * The response to `GET /api/nodes/{name}?memory=true`. Of the fields added to `ClusterNode`, all but `memory` come from
- * the statistics of the node.
- */
+/** The response to `GET /api/nodes/{name}?memory=true`. All these fields but `memory` come from statistics. */
 export interface NodeDetails extends nodes.ClusterNode {
   memory?: nodes.MemoryBreakdown
   run_queue?: number
@@ -54,10 +51,7 @@ export interface NodeStatus {
   /** The number of client connections to the node; `undefined` if the count needs statistics and they are disabled. */
   connections: number | undefined
   vhosts: number
-  /**
-   * The application environment as printed Erlang terms. Only for the serving node, and only if the user is an administrator
-   * and the RabbitMQ version has `GET /api/config/effective`.
-   */
+  /** The result of `environment.findText`. Only for the serving node. */
   environment: string | undefined
 }
 

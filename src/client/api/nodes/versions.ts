@@ -25,8 +25,7 @@ export async function list(client: HttpClient): Promise<NodeVersion[]> {
 }
 
 /**
- * Lists the RabbitMQ version of each cluster node: `GET /api/nodes`. The versions come from the management statistics.
- * Unlike `list`, this throws if a version is unknown because statistics are disabled.
+ * Like `list` (`GET /api/nodes`), but throws if a version is unknown because statistics are disabled.
  *
  * @throws StatisticsDisabled (69) only if there are several nodes, and all are running
  */
@@ -38,11 +37,7 @@ export async function listRequired(client: HttpClient): Promise<NodeVersion[]> {
   return members
 }
 
-/**
- * Explains why the nodes are not known to run the same version.
- *
- * @returns a clause such as `node rabbit@mq3 is down`, or `undefined` for one version or a single running node
- */
+/** Returns, as a clause, why the nodes are not known to run the same version, or `undefined` if they are. */
 export function findMismatch(members: readonly NodeVersion[]): string | undefined {
   if (members.length === 0) return 'the management API lists no nodes'
   const downNode = members.find(({running}) => !running)

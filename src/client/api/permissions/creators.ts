@@ -112,11 +112,8 @@ async function resetPermissions(
 export const grantTimeoutMs = 5000
 
 /**
- * Waits up to `grantTimeoutMs` until the broker has granted `caller` full permissions in each of `vhosts` that exists.
- * This grant is the last step of creating a virtual host.
- *
- * Call it if the response to a request that creates virtual hosts was lost. Otherwise `resetPermissions` might run too
- * early, and the broker's grant would overwrite its result.
+ * The grant is the last step of creating a virtual host. Without this wait after a lost response, `resetPermissions`
+ * might run too early, and the broker's grant would overwrite its result.
  */
 async function waitForCreatorPermissions(client: HttpClient, vhosts: readonly string[], caller: string): Promise<void> {
   const hasAllGrants = async () => {
@@ -131,16 +128,11 @@ async function waitForCreatorPermissions(client: HttpClient, vhosts: readonly st
   await poll(hasAllGrants, {until: Boolean, intervalMs: 100, timeoutMs: grantTimeoutMs})
 }
 
-/**
- * A function that returns the permissions that `default_users` in rabbitmq.conf grants one user in a new virtual host, or
- * `undefined` if it grants none. If that cannot be determined, the function warns and returns `undefined`.
- */
+/** Returns what `default_users` grants in a new virtual host, or `undefined` if it grants none or that is unknown. */
 type DefaultPermissions = (vhost: string) => Permissions | undefined
 
 /**
- * Reads the permissions that `default_users.NAME.*` in rabbitmq.conf grants a user in new virtual hosts:
- * `GET /api/config/effective` (administrators only). Versions without that endpoint (before 3.9.27, 3.10.13 and 3.11.5)
- * do not have the setting either.
+ * Versions without `GET /api/config/effective` (before 3.9.27, 3.10.13 and 3.11.5) do not have the setting either.
  *
  * @throws ToolError or SyntaxError if the configuration cannot be read
  */
@@ -168,10 +160,7 @@ async function getDefaultPermissions(client: HttpClient, username: string): Prom
 const findValue = (proplist: Term | undefined, key: string): Term | undefined =>
   getPairs(proplist ?? [])?.find(([name]) => termToString(name) === key)?.[1]
 
-/**
- * Reads a regular expression, such as the `configure` permission, from a user's `default_users` settings in rabbitmq.conf.
- * Like the broker, defaults to `.*` (rabbit_db_vhost_defaults.erl).
- */
+/** Like the broker, this defaults to `.*` (rabbit_db_vhost_defaults.erl). */
 function readPattern(settings: Term, key: string): string {
   const value = findValue(settings, key) ?? '.*'
   const pattern = isList(value) && value.length === 0 ? '' : termToString(value)

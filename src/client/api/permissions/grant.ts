@@ -8,7 +8,6 @@ export type Permissions = {
   read: string
 }
 
-/** The user that permissions are granted to, and the virtual host in which they apply. */
 export type Grantee = {
   user: string
   vhost: string

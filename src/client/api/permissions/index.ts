@@ -39,29 +39,19 @@ export const list = (client: HttpClient) => client.list<Grant>('/permissions')
 /** Lists the topic permissions of all users in all virtual hosts: `GET /api/topic-permissions` (administrators only). */
 export const listTopics = (client: HttpClient) => emptyIfUnsupported(client.list<TopicGrant>('/topic-permissions'))
 
-/**
- * Lists the permissions in a virtual host: `GET /api/vhosts/{vhost}/permissions`.
- *
- * @throws VhostNotFound (65)
- */
+/** Lists the permissions in a virtual host: `GET /api/vhosts/{vhost}/permissions`. Throws VhostNotFound (65). */
 export const listInVhost = (client: HttpClient, vhost: string) =>
   listGrants<Grant>(client, 'permissions', 'vhost', vhost)
 
-/**
- * Lists the permissions of a user: `GET /api/users/{user}/permissions`.
- *
- * @throws UserNotFound (69)
- */
+/** Lists the permissions of a user: `GET /api/users/{user}/permissions`. Throws UserNotFound (69). */
 export const listForUser = (client: HttpClient, username: string) =>
   listGrants<Grant>(client, 'permissions', 'user', username)
 
 /**
- * Lists the permissions of the authenticated user, who must be an administrator: `GET /api/users/{user}/permissions`.
+ * Lists the permissions of the authenticated user, who must be an administrator: `GET /api/users/{user}/permissions`,
+ * or `GET /api/permissions/{vhost}/{user}` for each of up to `maxNamedObjects` `vhostNames`.
  *
- * @param vhostNames with up to `maxNamedObjects` names, only these virtual hosts are read:
- *   `GET /api/permissions/{vhost}/{user}`
- * @returns `undefined` if OAuth 2, LDAP or another backend authenticates the user, since the API does not know such a user's
- *   permissions
+ * @returns `undefined` for a user of another backend, such as OAuth 2, whose permissions the API does not know
  */
 export async function findOwn(client: HttpClient, vhostNames?: readonly string[]): Promise<Grant[] | undefined> {
   if (await session.isExternal(client)) return undefined
@@ -75,26 +65,15 @@ export async function findOwn(client: HttpClient, vhostNames?: readonly string[]
   return (vhostNames ? findInVhosts(vhostNames) : listAll()).catch(ignoreError(UserNotFound))
 }
 
-/**
- * Lists the topic permissions in a virtual host: `GET /api/vhosts/{vhost}/topic-permissions`.
- *
- * @throws VhostNotFound (65)
- */
+/** Lists topic permissions: `GET /api/vhosts/{vhost}/topic-permissions`. Throws VhostNotFound (65). */
 export const listTopicsInVhost = (client: HttpClient, vhost: string) =>
   listGrants<TopicGrant>(client, 'topic-permissions', 'vhost', vhost)
 
-/**
- * Lists the topic permissions of a user: `GET /api/users/{user}/topic-permissions`.
- *
- * @throws UserNotFound (69)
- */
+/** Lists topic permissions: `GET /api/users/{user}/topic-permissions`. Throws UserNotFound (69). */
 export const listTopicsForUser = (client: HttpClient, username: string) =>
   listGrants<TopicGrant>(client, 'topic-permissions', 'user', username)
 
-/**
- * Lists the permissions or topic permissions of the user or virtual host `name`. If `name` is not a valid path segment, such
- * as `..`, filters the cluster-wide `GET /api/{resource}`. On 3.6, which lacks topic permissions, their list is empty.
- */
+/** The cluster-wide list is the fallback for a name such as `..`. 3.6 lacks topic permissions, so it has none. */
 async function listGrants<G extends Grantee>(
   client: HttpClient,
   resource: Resource,
@@ -162,10 +141,7 @@ async function grant(
   }
 }
 
-/**
- * Creates an InvalidRegexp error from the broker's reason for rejecting permissions, if the reason has the form
- * `["invalid_regexp", pattern, [problem, position]]`. Otherwise returns `undefined`.
- */
+/** The expected reason has the form `["invalid_regexp", pattern, [problem, position]]`. */
 async function toInvalidRegexp(
   client: HttpClient,
   reason: unknown,
@@ -192,10 +168,7 @@ function quote(text: string, quoteChar: '"' | "'"): string {
   return quoteChar + escaped + quoteChar
 }
 
-/**
- * Creates a function that formats a permission pattern as in rabbitmqctl's `invalid_regexp` error. A pattern that is not
- * printable ASCII is shown as a list of its first 48 bytes.
- */
+/** Formats a pattern as in rabbitmqctl's `invalid_regexp` error. */
 const createPatternFormatter = (formatCharlist: (text: string) => string) => (text: string) => {
   if (/^[\x20-\x7e\t\n\r]*$/.test(text)) return formatCharlist(text)
   const bytes = [...Buffer.from(text)]
@@ -204,8 +177,7 @@ const createPatternFormatter = (formatCharlist: (text: string) => string) => (te
 }
 
 /**
- * Sets the permissions of a user in every virtual host. The API has no bulk endpoint: `GET /api/vhosts`, then
- * `PUT /api/permissions/{vhost}/{user}` for each, eight at once.
+ * Sets a user's permissions everywhere: `GET /api/vhosts`, then `PUT /api/permissions/{vhost}/{user}` for each.
  *
  * @throws ToolError (3) if only some were set; the error of `set` if none were
  */
@@ -243,19 +215,17 @@ const joinQuoted = (names: string[]) => names.map((name) => `'${name}'`).join(',
 /**
  * Clears the permissions of a user in a virtual host: `DELETE /api/permissions/{vhost}/{user}`.
  *
- * @throws UserNotFound (69) or VhostNotFound (65) before 3.12; from 3.12 on, an unknown user or virtual host is not an
- *   error
+ * @throws UserNotFound (69) or VhostNotFound (65), only before 3.12
  */
 export const clear = (client: HttpClient, vhost: string, username: string) =>
   revoke(client, path`/permissions/${vhost}/${username}`, vhost, username)
 
 /**
- * Clears the topic permissions of a user, for one exchange or for all:
+ * Clears a user's topic permissions for one exchange or all:
  * `DELETE /api/topic-permissions/{vhost}/{user}[/{exchange}]`.
  *
  * @throws UserNotFound (69) or VhostNotFound (65) before 3.12
- * @throws InvalidName (65) if the permissions to clear are on the default exchange. Its name is empty, so the request would
- *   clear the permissions on all exchanges.
+ * @throws InvalidName (65) for permissions on the default exchange, whose empty name would clear those on all
  */
 export async function clearTopics(client: HttpClient, vhost: string, user: string, exchange?: string): Promise<void> {
   if (exchange !== '') {
@@ -272,17 +242,14 @@ async function revoke(client: HttpClient, path: string, vhost: string, username:
   await client.delete(path).catch(onStatus([404], () => assertExistsIfRequired(client, vhost, username)))
 }
 
-/**
- * Checks that the user and the virtual host exist when permissions are cleared, as rabbitmqctl does before 3.12. Does
- * nothing from 3.12 on, where rabbitmqctl ignores a missing user or virtual host.
- */
+/** rabbitmqctl ignores a missing user or virtual host only from 3.12 on. */
 async function assertExistsIfRequired(client: HttpClient, vhost: string, username: string): Promise<void> {
   if (await nodeSupports(client, 'cliIgnoresMissingUsers')) return
   const error = await findNotFoundError(client, vhost, username)
   if (error) throw error
 }
 
-/** Returns the error for a missing user or virtual host, or `undefined`. Like rabbitmqctl, checks the user first. */
+/** Like rabbitmqctl, this checks the user first. */
 async function findNotFoundError(client: HttpClient, vhost: string, username: string) {
   if (!(await users.exists(client, username))) return new UserNotFound(username)
   return (await vhosts.exists(client, vhost)) ? undefined : vhosts.explainNotFound(client, vhost)

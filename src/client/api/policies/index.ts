@@ -33,8 +33,7 @@ export async function listMirroring(client: HttpClient, kind: PolicyKind): Promi
 }
 
 /**
- * Removes the mirroring keys from every policy that has `ha-mode`: `PUT /api/{kind}/{vhost}/{name}` for each, or
- * `DELETE` if it has no other keys.
+ * Removes the mirroring keys from all policies: `PUT /api/{kind}/{vhost}/{name}`, or `DELETE` if no key remains.
  *
  * @throws ToolError (77) unless the user is an administrator
  */
@@ -62,9 +61,8 @@ export async function removeMirroring(client: HttpClient, kind: PolicyKind): Pro
 }
 
 /**
- * Lists the policies of a virtual host: `GET /api/policies/{vhost}` or `GET /api/operator-policies/{vhost}`.
+ * Lists the policies of a virtual host, or of all: `GET /api/{kind}[/{vhost}]`.
  *
- * @param vhost `undefined` for all virtual hosts
  * @throws VhostNotFound (65)
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
@@ -121,14 +119,11 @@ export async function clear(client: HttpClient, kind: PolicyKind, vhost: string,
   }
 }
 
-/**
- * The HTTP statuses with which setting or clearing a policy may fail for an unknown virtual host. 4.0.5 responds with 500
- * when an operator policy is set or cleared in an unknown virtual host.
- */
+/** 4.0.5 responds with 500 when an operator policy is set or cleared in an unknown virtual host. */
 const unknownVhostStatuses = [404, 500]
 
 /**
- * Creates the error (69) for a broker that forbids changes to operator policies over the API, as it can from 3.13 on.
+ * A broker can forbid changes to operator policies over the API from 3.13 on.
  *
  * @see https://www.rabbitmq.com/docs/management#restrictions
  */

@@ -40,9 +40,6 @@ export async function listForExchange(client: HttpClient, vhost: string, name: s
   return sortEffectiveFirst(matching, exchange?.policy)
 }
 
-/**
- * Sorts policies by descending priority. Among policies of equal priority, the one in effect (`effectiveName`) comes first.
- */
 const sortEffectiveFirst = (matching: NamedPolicy[], effectiveName: string | null | undefined) =>
   matching.toSorted(
     (a, b) =>

@@ -40,11 +40,7 @@ export async function withEffectivePolicies(client: HttpClient, queues: Queue[])
   })
 }
 
-/**
- * Fetches the policies and operator policies of the given virtual hosts. For more than eight (`concurrency`), it
- * requests the cluster-wide lists instead of those of each. A virtual host that is missing, or whose policies the user
- * may not read, maps to `undefined`, or to empty lists if the cluster-wide lists were used.
- */
+/** A missing or forbidden virtual host maps to `undefined`, or to empty lists if the cluster-wide lists were used. */
 async function fetchRulesByVhost(client: HttpClient, vhosts: ReadonlySet<string>) {
   const fetchIfVisible = (vhost?: string) =>
     fetchPolicyRules(client, vhost).catch(ignoreStatus(401, 403)).catch(ignoreError(VhostNotFound))

@@ -40,19 +40,15 @@ export type {Queue}
 export {hasStaleCounts, list}
 
 /**
- * Fetches fields of one queue: `GET /api/queues/{vhost}/{name}`. It does not wait for a new queue's first statistics.
- * If the message counts in the response are absent or may be wrong (see `hasOwnCounts`), it lists queues filtered by
- * name instead. That is slower, because the broker scans the whole virtual host.
- *
- * The result depends on `fields`:
- * - If any field comes from the management statistics, all values may be seconds old.
- * - Otherwise the values are current, except a quorum queue's counts (see `hasStaleCounts`). A stream then has no
- *   message counts, and before 3.13 no `members`.
- * - A current message count comes with the `availabilityFields`, which show whether the queue is down.
+ * Fetches fields of one queue, without waiting for its first statistics: `GET /api/queues/{vhost}/{name}`. If the
+ * counts are absent or may be wrong, it uses a filtered listing, for which the broker scans the whole virtual host.
+ * - If any field comes from the statistics, all values may be seconds old.
+ * - Otherwise the values are current, except a quorum queue's counts, which are those of its last tick. A stream then
+ *   has no message counts, and before 3.13 no `members`.
+ * - A current message count comes with the `availabilityFields`.
  * - `state` and `policy` are reliable only if a message count is requested too.
  *
- * @param findElsewhere fetches the queue and its counts more cheaply than the filtered listing. The listing is then
- *   used only if this returns `undefined`.
+ * @param findElsewhere a cheaper source of the queue and its counts, which is tried before the filtered listing
  * @returns `undefined` if the queue or its virtual host does not exist
  * @throws QueueUnavailable (69) on 3.10.8 for a queue whose node is down, unless current counts are requested
  * @throws ToolError (77) if the user may lack access to the queue
@@ -77,10 +73,7 @@ export async function find(
   return (await findElsewhere?.()) ?? (await list(client, vhost, columns, {name, source: 'queue'}))[0]
 }
 
-/**
- * Fetches fields of one queue from the metadata store or the statistics, without querying the queue itself. Returns
- * `undefined` if the queue does not exist.
- */
+/** Reads the metadata store or the statistics, without querying the queue itself. */
 async function findByQuery(client: HttpClient, vhost: string, name: string, query: Record<string, string>) {
   const queue = await client.get<Queue>(path`/queues/${vhost}/${name}`, query).then(normalizeQueue, ignoreStatus(404))
   if (queue) return queue
@@ -92,18 +85,11 @@ async function findByQuery(client: HttpClient, vhost: string, name: string, quer
 const findAfterNotFound = async (client: HttpClient, vhost: string, name: string) =>
   (await isNotFoundConclusive(client, vhost)) ? undefined : findRecord(client, vhost, name)
 
-/**
- * Finds a queue with a filtered `GET /api/queues/{vhost}` that reads only the metadata store. If the queue's node is down,
- * this is the only request that reports the state `down` on every RabbitMQ version.
- */
+/** If the queue's node is down, this is the only request that reports the state `down` on every version. */
 const findRecord = async (client: HttpClient, vhost: string, name: string) =>
   (await list(client, vhost, ['vhost', 'name', ...availabilityFields], {name, source: 'metadata'}))[0]
 
-/**
- * Fetches fields of a queue that must exist, as `find` does: `GET /api/queues/{vhost}/{name}`.
- *
- * @throws QueueNotFound (64)
- */
+/** Like `find` (`GET /api/queues/{vhost}/{name}`), but throws QueueNotFound (64) for a missing queue. */
 export async function get(client: HttpClient, vhost: string, name: string, fields: readonly string[]): Promise<Queue> {
   const queue = await find(client, vhost, name, fields)
   if (!queue) throw new QueueNotFound(name)
@@ -111,10 +97,8 @@ export async function get(client: HttpClient, vhost: string, name: string, field
 }
 
 /**
- * Adds the leader and sole member of each classic queue, as rabbitmqctl does from 4.0 on. The API does not return them.
- * The version comes from `GET /api/overview`.
- *
- * @param fields the requested fields; nothing is added unless they include `leader` or `members`
+ * Adds the leader and sole member of each classic queue, if `fields` include `leader` or `members`, as rabbitmqctl does
+ * from 4.0 on. The API does not return them. The version comes from `GET /api/overview`.
  */
 export async function withLeaders(client: HttpClient, queues: Queue[], fields: readonly string[]): Promise<Queue[]> {
   const isClassic = ({type}: Queue) => type === 'classic'
@@ -163,10 +147,9 @@ export async function assertNodeRunning(client: HttpClient, vhost: string, name:
 }
 
 /**
- * Finds out whether a 404 means that a queue is missing or that it is down, by calling `listUnavailable`. A queue that
- * is down causes a 404 when messages are fetched or purged, and on 3.10.8 for every request.
+ * Returns QueueNotFound or QueueUnavailable for a 404, by calling `listUnavailable`. A queue that is down causes a 404
+ * when messages are fetched or purged, and on 3.10.8 for every request.
  *
- * @returns QueueNotFound or QueueUnavailable
  * @throws ToolError (77) if the user may lack access to the queue
  */
 export async function explainNotFound(client: HttpClient, vhost: string, name: string): Promise<ToolError> {
@@ -181,18 +164,13 @@ export const translateNotFound = (client: HttpClient) => async (error: unknown) 
   throw new NoSuchObject('not_found', 'unavailable', {layout: 'block'})
 }
 
-/**
- * Creates the error (65) for a missing queue in rmqctl's own words, for commands that have no rabbitmqctl message to match.
- *
- * @param advice the end of the message, including its punctuation
- */
+/** Creates rmqctl's own error (65) for a missing queue. `advice` ends the message, and includes its punctuation. */
 export const notFoundError = (vhost: string, name: string, advice = '.') =>
   new ToolError(`there is no queue '${name}' in vhost '${vhost}'${advice}`, 'dataError')
 
 /**
- * Creates the error (65) for a queue that does not exist. It names other virtual hosts that have the queue, or else
- * suggests a similar name: `GET /api/queues` filtered by name, and `GET /api/queues/{vhost}`. Both read only the metadata
- * store.
+ * Creates the error (65) for a missing queue, which names other virtual hosts that have it, or else a similar name:
+ * `GET /api/queues` filtered by name, and `GET /api/queues/{vhost}`. Both read only the metadata store.
  */
 export async function notFoundErrorWithHint(client: HttpClient, vhost: string, name: string): Promise<ToolError> {
   const namesakes = await list(client, undefined, ['vhost', 'name'], {name, source: 'metadata'})
@@ -254,10 +232,7 @@ export type DeleteCondition = 'if-empty' | 'if-unused'
 /**
  * Deletes a queue with its messages: `DELETE /api/queues/{vhost}/{name}`.
  *
- * @param conditions enforced by the broker. `assertConditions` first rejects the cases in which the broker would ignore
- *   them.
- * @throws QueueNotFound (64)
- * @throws DeleteConditionFailed (69)
+ * @throws QueueNotFound (64), DeleteConditionFailed (69)
  * @throws DeleteConditionIgnored (69) for a stream with a condition
  * @throws AmqpError (69) if the broker does not support a condition for the queue type
  * @throws QueueUnavailable (69) if the conditions cannot be checked
@@ -292,14 +267,10 @@ export async function remove(
 }
 
 /**
- * Checks a queue before a deletion with `if-empty` or `if-unused`. The broker ignores these conditions for a stream,
- * and for a classic queue whose node was stopped with `stop_app` (4.0.5 to 4.3.6). For a quorum queue, the broker
- * itself rejects them as unsupported.
+ * The broker ignores the conditions for a stream, and for a classic queue whose node was stopped with `stop_app` (4.0.5
+ * to 4.3.6). For a quorum queue, it rejects them itself as unsupported.
  *
  * @returns whether the queue exists
- * @throws DeleteConditionIgnored for a stream
- * @throws QueueUnavailable if the queue is down
- * @throws DeleteConditionFailed for `if-empty` if a classic queue has ready messages
  */
 async function assertConditions(
   client: HttpClient,
@@ -319,11 +290,8 @@ async function assertConditions(
 }
 
 /**
- * Fetches a queue with its number of ready messages, before a deletion with `if-empty` or `if-unused`. Requests the single
- * queue first, since a filtered listing still scans every queue in the virtual host. On 3.10.8 the result may have no count,
- * which is harmless, because that version enforces `if-empty` itself.
- *
- * @throws QueueUnavailable
+ * The single queue is requested first, since a filtered listing still scans the whole virtual host. On 3.10.8 the
+ * result may have no count, which is harmless, because that version enforces `if-empty` itself.
  */
 async function findBeforeDeletion(client: HttpClient, vhost: string, name: string): Promise<Queue | undefined> {
   const fetchedQueue = await queryQueue(client, {vhost, name}, ['messages_ready'])
@@ -335,9 +303,8 @@ async function findBeforeDeletion(client: HttpClient, vhost: string, name: strin
 }
 
 /**
- * Determines the outcome of a queue deletion whose response was lost: `GET /api/queues/{vhost}/{name}`. A queue that still
- * exists may have been deleted and then redeclared by an application, so the deletion is retried only if the queue is known
- * to be empty.
+ * Determines the outcome of a deletion whose response was lost: `GET /api/queues/{vhost}/{name}`. An application may
+ * have redeclared the queue since, so the deletion is retried only if the queue is known to be empty.
  */
 export async function checkDeletionOutcome(client: HttpClient, vhost: string, name: string): Promise<ChangeOutcome> {
   const queue = await find(client, vhost, name, ['type', 'messages'])
@@ -345,10 +312,7 @@ export async function checkDeletionOutcome(client: HttpClient, vhost: string, na
   return queue.messages === 0 && isZeroConclusive(queue) ? 'undone' : 'unknown'
 }
 
-/**
- * Whether a message count of 0 settles the outcome of a purge or deletion whose response was lost. A stale count may omit
- * what an application has just published. Applications do not declare or use rmqctl's own temporary queues.
- */
+/** A stale count may omit what an application has just published, but applications do not use rmqctl's own queues. */
 const isZeroConclusive = (queue: Queue): boolean => !hasStaleCounts(queue) || queue.name.startsWith('rmqctl-')
 
 function toAmqpError(error: unknown): AmqpError | undefined {

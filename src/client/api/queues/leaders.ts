@@ -53,7 +53,6 @@ export async function rebalance(client: HttpClient, type: string): Promise<Leade
 export const listTypes = async (client: HttpClient): Promise<string[]> =>
   (await nodeSupports(client, 'mirroring')) ? ['quorum', 'classic'] : ['quorum', 'stream']
 
-/** Lists the replicated queues of the given types that have a leader: `GET /api/queues`. */
 async function listReplicated(client: HttpClient, types: string[]): Promise<Queue[]> {
   const columns = 'vhost,name,type,node,leader,slave_nodes'
   const queues = await client.list<Queue>('/queues', {columns, ...noStatistics}, {type: 'string', slave_nodes: 'list?'})

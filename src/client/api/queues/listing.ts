@@ -36,12 +36,11 @@ interface ListOptions extends NameFilter {
 
 /**
  * Lists queues, with each field from its most current source: up to three `GET /api/queues[/{vhost}]` in parallel. Like
- * rabbitmqctl, returns an empty array for an unknown virtual host. With `options.name` and no `options.source`, it first
- * tries `GET /api/queues/{vhost}/{name}`; see `listDirectly`.
+ * rabbitmqctl, returns an empty array for an unknown virtual host. With `options.name` and no `options.source`, it
+ * first tries `GET /api/queues/{vhost}/{name}`.
  *
  * @param vhost `undefined` for all virtual hosts
- * @param fields must include `name`, and `vhost` if all virtual hosts are listed. Requesting a message count adds the fields
- *   that show whether a queue is down.
+ * @param fields must include `name`, and `vhost` for all virtual hosts. A message count adds the `availabilityFields`.
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  * @throws StatisticsDisabled (69) if statistics are disabled, and only they have one of the fields
  */
@@ -85,11 +84,9 @@ export async function listNamed(
 }
 
 /**
- * Fetches one queue as an array, which is empty if the queue does not exist: `GET /api/queues/{vhost}/{name}`. This is
- * cheaper than a filtered listing, which scans every queue of the virtual host.
+ * This is cheaper than a filtered listing, which scans the whole virtual host.
  *
- * @returns `undefined` if the caller must list the virtual host instead: the message counts are absent or may be wrong
- *   (`hasOwnCounts`), or a 404 may mean that the queue is down
+ * @returns an empty array for a missing queue; `undefined` if the counts may be wrong or a 404 is inconclusive
  */
 async function listDirectly(client: HttpClient, queue: Pick<Queue, 'vhost' | 'name'>, fields: readonly string[]) {
   const report = await queryQueue(client, queue, [...addPolicyFields(fields), 'messages'])
@@ -115,10 +112,7 @@ export function listAtPath(client: HttpClient, path: string, fields: readonly st
   return listWithStatistics(client, request, fields, {...options, listPath: path})
 }
 
-/**
- * Adds counts from the statistics to the queues whose current counts could not be read, because an unresponsive queue
- * blocked the listing: `GET /api/queues[/{vhost}]`.
- */
+/** Adds counts from the statistics where an unresponsive queue blocked the listing: `GET /api/queues[/{vhost}]`. */
 export async function addBlockedCounts(client: HttpClient, path: string, queues: Queue[]): Promise<Queue[]> {
   if (!queues.some((queue) => queue[countsFromStatistics] === 'blocked')) return queues
   return mergeStatistics(queues, indexByKey(await createRequest(client, path)(['vhost', 'name', ...totalFields], {})))

@@ -21,9 +21,8 @@ import {normalizeQueue} from './single.js'
 import {listWithTotals} from './totals.js'
 
 /**
- * Returns the fields that show whether a queue is down, such as `state`, if `fields` include a message count. They are
- * requested as well because the counts of a queue that is down are unknown. They need no statistics, and the broker may
- * omit some of them.
+ * Returns the `availabilityFields` if `fields` include a message count, because the counts of a queue that is down are
+ * unknown. They need no statistics, and the broker may omit some of them.
  */
 export const listOptionalFields = (fields: readonly string[]) => (hasCounts(fields) ? availabilityFields : [])
 
@@ -34,30 +33,22 @@ const pollIntervalMs = 500
 
 const hasPolicyFields = (fields: readonly string[]) => fields.some((field) => policyFields.includes(field))
 
-/**
- * Adds the queue fields that `withEffectivePolicies` needs, such as `policy` and `type`, if `fields` include
- * `operator_policy` or `effective_policy_definition`.
- */
+/** Adds the fields that `withEffectivePolicies` needs, if `fields` include one of the `policyFields`. */
 export const addPolicyFields = (fields: readonly string[]) =>
   hasPolicyFields(fields) ? [...fields, ...policyFields, 'policy', 'vhost', 'type'] : fields
 
 interface SourceOptions {
-  /**
-   * Whether the list is only printed, so that it may omit a crashed classic queue to save a request. See `ListOptions` in
-   * listing.ts.
-   */
+  /** As in `ListOptions`. */
   isForDisplay?: boolean
   /** The path of the listing, such as `/queues`. It is absent if the request is for a single queue. */
   listPath?: string
 }
 
-/** The statistics of queues, keyed by virtual host and name (`keyOf`). */
 type StatisticsByKey = Map<string, Queue>
 
 /**
- * Lists queues with each field from its most current source: `GET /api/queues[/{vhost}[/{name}]]` with and without
- * statistics. The statistics are read only if a field needs them. It waits up to about ten seconds for the first statistics
- * of new queues.
+ * Lists queues with each field from its most current source: `GET /api/queues[/{vhost}[/{name}]]`. It reads the
+ * statistics only if a field needs them, and then waits up to about ten seconds for those of new queues.
  *
  * @throws StatisticsDisabled (69) if statistics are disabled, and only they have one of the fields
  */
@@ -90,12 +81,9 @@ export async function listWithStatistics(
   return (await completed.catch(ignoreError(TimedOut))) ?? merged
 }
 
-/** Whether a queue has statistics yet. As soon as it does, it has a consumer count. */
+/** As soon as a queue has statistics, it has a consumer count. */
 const hasFirstStatistics = ({consumers}: Queue) => consumers !== undefined
 
-/**
- * Fetches the requested fields of queues from two sources: their current values, and the management statistics, which lag.
- */
 class QueueSources {
   /** The first requested field that only the statistics have, if any. */
   readonly statisticsField: string | undefined
@@ -138,13 +126,7 @@ class QueueSources {
     return indexByKey(await this.#request(this.#statisticsColumns, {}))
   }
 
-  /**
-   * Selects the queues to wait for: those that need statistics for a requested field, but have none yet. Unavailable,
-   * exclusive and auto-delete queues without statistics are not selected. Nor are deleted queues, which are absent from
-   * `statistics`.
-   *
-   * @param current the queues as listed without statistics
-   */
+  /** Selects the queues that need statistics but have none yet. Deleted queues are absent from `statistics`. */
   selectPending(current: readonly Queue[], statistics: StatisticsByKey): Queue[] {
     const dependent = this.statisticsField ? current : current.filter(this.isIncomplete)
     return mergeStatistics(dependent, statistics).filter(
@@ -152,13 +134,7 @@ class QueueSources {
     )
   }
 
-  /**
-   * Waits until newly declared queues have their first statistics. Then fetches the queues again, and returns them merged
-   * with their statistics.
-   *
-   * @param current the queues as listed without statistics. Queues declared since are not returned.
-   * @param initial the statistics from before the wait
-   */
+  /** Waits until new queues have their first statistics, and then fetches the queues in `current` again. */
   async awaitPending(current: readonly Queue[], initial: StatisticsByKey): Promise<Queue[]> {
     const statistics = await awaitNewObjects({
       initial,
@@ -180,10 +156,7 @@ class QueueSources {
     return isAvailable(queue) && !isTiedToClient(queue)
   }
 
-  /**
-   * Whether a new queue still lacks statistics: `GET /api/queues/{vhost}/{name}`, which is cheaper to poll than a
-   * listing. Without a `listPath`, returns false, since `fetchStatistics` then reads a single queue anyway.
-   */
+  /** Polling one queue is cheaper than a listing. Without a `listPath`, `fetchStatistics` reads only one anyway. */
   async #isStillPending(queue: Queue): Promise<boolean> {
     const {listPath} = this.#options
     if (listPath === undefined) return false
@@ -194,10 +167,7 @@ class QueueSources {
   }
 }
 
-/**
- * Creates a predicate that is true for an available queue that lacks one of these requested fields, which must then come
- * from the statistics: a stream's message counts, a stream's `members` before 3.13, or `effective_policy_definition`.
- */
+/** Only the statistics have a stream's counts, its `members` before 3.13, and `effective_policy_definition`. */
 function createCompletenessTest(fields: readonly string[]): (queue: Queue) => boolean {
   const expected = [...totalFields, 'effective_policy_definition' as const].filter((field) => fields.includes(field))
   const expectedOfStreams = fields.includes('members') ? [...expected, 'members' as const] : expected

@@ -23,18 +23,12 @@ export async function listUnsynchronised(client: HttpClient, vhost?: string): Pr
   )
 }
 
-/**
- * Whether the mirrors of a queue are being synchronised. 3.13.7 reports the state `running` instead of `syncing`, so the
- * progress field `sync_messages` is checked too.
- */
+/** Whether a queue's mirrors are being synchronised. 3.13.7 reports the state `running` instead of `syncing`. */
 export const isSynchronising = ({state, sync_messages}: Partial<Queue>) =>
   state === 'syncing' || sync_messages !== undefined
 
 const pollIntervalMs = 250
-/**
- * How long a queue may appear idle before its synchronisation counts as stopped. The state comes from statistics, which
- * usually refresh every 5 seconds, so a synchronising queue may appear idle for a while.
- */
+/** The state comes from statistics, so a synchronising queue may appear idle for a while. */
 const idleTimeoutMs = 10_000
 
 /**
@@ -69,11 +63,7 @@ export async function cancel(client: HttpClient, vhost: string, name: string): P
   return isSynchronising(queue)
 }
 
-/**
- * Checks that the broker supports classic queue mirroring, based on its version: `GET /api/overview`.
- *
- * @throws ToolError (69) from 4.0 on
- */
+/** Checks that the broker has classic queue mirroring: `GET /api/overview`. Throws a ToolError (69) from 4.0 on. */
 export async function assertMirroringSupported(client: HttpClient): Promise<void> {
   const {rabbitmq_version: version} = await overview.get(client)
   if (supports(version, 'mirroring')) return
@@ -83,10 +73,6 @@ export async function assertMirroringSupported(client: HttpClient): Promise<void
   )
 }
 
-/**
- * Polls until all mirrors of a queue are synchronised. Throws (69) if the queue has not been reported as synchronising for
- * `idleTimeoutMs`, a grace period that allows for the lag of the statistics.
- */
 async function waitUntilSynchronised(client: HttpClient, vhost: string, name: string): Promise<void> {
   const isSynchronised = async (resetTimeout: () => void) => {
     const queue = await getClassicQueue(client, vhost, name)

@@ -18,18 +18,12 @@ import {assertSupported, nodeSupports} from '../versions.js'
 import {list as listQueues} from './listing.js'
 import {describeWrongType, listQuorumQueues, queueNotFoundError} from './replicas.js'
 
-/**
- * The state of one replica. The keys are the column headings of `rabbitmq-queues quorum_status`, which depend on the
- * version.
- */
+/** The keys are the column headings of `rabbitmq-queues quorum_status`, which depend on the version. */
 type ReplicaStatus = Readonly<Record<string, string | number | bigint | null>>
 
 export interface QuorumStatus {
   replicas: ReplicaStatus[]
-  /**
-   * Whether the status has only the leader and which replicas are online, without Raft details such as log indexes, as
-   * before 3.13.7.
-   */
+  /** Whether the status has only the leader and which replicas are online, as before 3.13.7. */
   isPartial: boolean
 }
 

@@ -16,10 +16,7 @@ type QueueRef = Pick<Queue, 'vhost' | 'name'>
 
 type QuorumQueue = Required<Pick<Queue, 'vhost' | 'name' | 'type' | 'members'>>
 
-/**
- * The result of changing the replicas of one queue. `size` is the number of replicas afterwards, or `?` if it is
- * unknown. `result` is `ok` or an error.
- */
+/** `size` is the number of replicas afterwards, or `?` if it is unknown. `result` is `ok` or an error. */
 export interface ReplicaChange extends QueueRef {
   size: number | '?'
   result: string
@@ -34,15 +31,13 @@ export interface GrowOptions {
 
 type ReplicaAction = 'add' | 'delete'
 
-/** How long to wait before retrying a change of replicas that was rejected because of a recent leader election. */
 const electionDelayMs = 500
 /** The longest that `growToCount` waits between rounds for new replicas to catch up. It does not wait before 4.3. */
 const catchUpTimeoutMs = 60_000
 
 /**
- * Whether the serving node runs 4.3 or later: `GET /api/overview`. From that version on, rabbitmq-queues words its
- * output for any Raft-based queue type, as in "queues" instead of "quorum queues". The API still changes only the
- * replicas of quorum queues.
+ * Whether the serving node runs 4.3 or later, whose rabbitmq-queues says "queues" instead of "quorum queues":
+ * `GET /api/overview`. The API still changes only the replicas of quorum queues.
  */
 export const supportsAllRaftTypes = (client: HttpClient): Promise<boolean> => nodeSupports(client, 'raftQueueTypes')
 
@@ -106,11 +101,10 @@ export async function grow(client: HttpClient, node: string, options: GrowOption
 }
 
 /**
- * Adds replicas to each matching quorum queue until it has `count`, or as many as there are running nodes: `GET /api/nodes`,
- * then the requests of `grow`. Like rabbitmq-queues, it adds one replica to each queue per round, and selects the queues by
- * `options.strategy` (`all` or `even`) again in each round. A queue whose change fails is left out of later rounds.
+ * Adds replicas to each matching quorum queue until it has `count`, or one per running node: `GET /api/nodes`, then the
+ * requests of `grow`. Like rabbitmq-queues, it adds one per round, and applies the strategy again in each.
  *
- * @returns one result for each attempted replica
+ * @returns one result for each attempted replica. A queue whose change fails is left out of later rounds.
  * @throws ToolError (77) unless the user is an administrator
  */
 export async function growToCount(client: HttpClient, count: number, options: GrowOptions): Promise<ReplicaChange[]> {
@@ -167,12 +161,7 @@ export async function shrink(client: HttpClient, node: string): Promise<ReplicaC
   )
 }
 
-/**
- * Checks that a node is a running cluster member: `GET /api/nodes`. Like rabbitmq-queues, does not distinguish between
- * unknown and stopped nodes.
- *
- * @throws UsageError (64)
- */
+/** Throws a UsageError (64) for a stopped or unknown node alike, as rabbitmq-queues does: `GET /api/nodes`. */
 export async function assertRunningMember(client: HttpClient, node: string): Promise<void> {
   if (!(await isRunning(client, node))) throw UsageError.notClusterMember(node)
 }
@@ -180,11 +169,7 @@ export async function assertRunningMember(client: HttpClient, node: string): Pro
 /** Whether a node is a running cluster member: `GET /api/nodes`. */
 export const isRunning = async (client: HttpClient, node: string) => (await nodes.listRunning(client)).includes(node)
 
-/**
- * Lists the quorum queues of all virtual hosts: `GET /api/queues`.
- *
- * @throws ToolError (77) unless the user is an administrator
- */
+/** Lists all quorum queues: `GET /api/queues`. Throws a ToolError (77) unless the user is an administrator. */
 export async function listQuorumQueues(client: HttpClient): Promise<QuorumQueue[]> {
   const queues = await list(client, undefined, ['vhost', 'name', 'type', 'members'], {source: 'queue'})
   await session.assertAdministrator(client, 'queues')
@@ -219,11 +204,7 @@ async function changeAll(
   })
 }
 
-/**
- * Whether every replica of a quorum queue reports itself as a voter or non-voter, so that none is offline or awaiting
- * promotion. From 4.3 on, `grow`, `growToCount` and `shrink` change only such queues. Also true if the user may not
- * read the queue's status.
- */
+/** From 4.3 on, only queues without a replica that is offline or awaiting promotion are grown or shrunk. */
 async function hasStableMembership(client: HttpClient, {vhost, name}: QuorumQueue): Promise<boolean> {
   try {
     const replicas = await client.list<{Membership: string}>(path`/queues/quorum/${vhost}/${name}/status`)
@@ -237,9 +218,7 @@ async function hasStableMembership(client: HttpClient, {vhost, name}: QuorumQueu
   }
 }
 
-/**
- * Runs a change of replicas. Like rabbitmq-queues, retries it once if it is rejected because of a recent leader election.
- */
+/** Like rabbitmq-queues, this retries once after a recent leader election. */
 async function retryAfterElection(change: () => Promise<void>): Promise<void> {
   try {
     await change()
@@ -310,9 +289,7 @@ export async function describeWrongType(client: HttpClient, queue: QueueRef, rea
   return `{:unsupported, :${type.startsWith('rabbit_') ? type : `rabbit_${type}_queue`}}`
 }
 
-/**
- * Creates the error (65) for a missing queue, worded like the first line of the error that rabbitmq-queues prints on 4.x.
- */
+/** Creates the error (65) for a missing queue, worded like the first line of that of rabbitmq-queues on 4.x. */
 export const queueNotFoundError = (vhost: string, queue: string) =>
   new NoSuchObject(`queue '${queue}' was not found in virtual host '${vhost}'`, 'dataError', {layout: 'bare'})
 
@@ -322,6 +299,6 @@ const changesForbiddenError = () =>
     'unavailable',
   )
 
-/** Checks that the cluster supports `--membership`, if it is given. Versions before 3.13 always add a voter. */
+/** Versions before 3.13 always add a voter. */
 const assertMembershipSupported = (client: HttpClient, membership: string | undefined): Promise<void> =>
   assertSupported(client, membership === undefined ? [] : ['replicaMembership'])

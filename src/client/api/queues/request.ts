@@ -11,16 +11,10 @@ export interface NameFilter {
   prefix?: string
 }
 
-/**
- * Whether `fields` include `messages`, `messages_ready` or `messages_unacknowledged`, which `GET /api/queues` can return
- * without statistics.
- */
+/** Whether `fields` include a message count, which `GET /api/queues` can return without statistics. */
 export const hasCounts = (fields: readonly string[]) => totalFields.some((field) => fields.includes(field))
 
-/**
- * A function that sends one `GET /api/queues[/{vhost}]` with the given columns and query parameters. The virtual host and
- * name filter are built into the function, so that several calls can read different fields of one set of queues.
- */
+/** Sends one `GET /api/queues[/{vhost}]`. Each call selects the same queues, but can read different fields. */
 export type QueueRequest = (
   columns: readonly string[],
   query: Record<string, string>,
@@ -50,7 +44,6 @@ export const createRequest =
       .map(normalizeQueue)
   }
 
-/** The fields and JSON types that a queue in a response is expected to have. */
 export const queueShape = {name: 'string', vhost: 'string', type: 'string?'} as const
 
 /** The fields that show whether a queue is deleted when its client leaves. */

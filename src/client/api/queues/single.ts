@@ -12,36 +12,26 @@ import {assertNotHidden} from '../vhosts/access.js'
 /** The most objects, such as queues or exchanges, that are requested one by one. Beyond it, a listing is cheaper. */
 export const maxNamedObjects = 20
 
-/**
- * How long to wait for a queue before it counts as unresponsive: the default of
- * `rabbitmqctl list_unresponsive_queues --queue-timeout`.
- */
+/** The default of `rabbitmqctl list_unresponsive_queues --queue-timeout`. */
 export const queueTimeoutMs = 15_000
 
-/**
- * The short timeout for querying a queue that was unresponsive before, or for a listing that an unresponsive queue may
- * block.
- */
+/** The timeout for a queue that was unresponsive before, or for a listing that an unresponsive queue may block. */
 export const recheckTimeoutMs = 1000
 
 /** For each `HttpClient`, the queues that did not respond to its latest query. */
 const unresponsiveQueues = new WeakMap<HttpClient, Set<string>>()
 
-/**
- * Whether this client knows of an unresponsive queue: one whose latest `GET /api/queues/{vhost}/{name}` (see `queryQueue`)
- * timed out.
- */
+/** Whether this client's latest `GET /api/queues/{vhost}/{name}` for any queue timed out. */
 export const hasFoundUnresponsive = (client: HttpClient): boolean =>
   Boolean(unresponsiveQueues.get(client.unguarded)?.size)
 
 /**
- * Asks one queue for its state and counts: `GET /api/queues/{vhost}/{name}?enable_queue_totals=true`. Unlike a listing, it
- * queries no other queue. The response has no counts before 3.13.1; `hasOwnCounts` tells whether its counts are reliable.
+ * Asks one queue, and no other, for `fields` and the `availabilityFields`:
+ * `GET /api/queues/{vhost}/{name}?enable_queue_totals=true`. The response has no counts before 3.13.1; `hasOwnCounts`
+ * tells whether its counts are reliable.
  *
- * @param fields the response fields to request. `availabilityFields`, such as `state`, are always added.
- * @returns `undefined` for 404, which need not mean that the queue is missing (see `isNotFoundConclusive`). A queue that
- *   does not respond within `timeoutMs` gets the state `unresponsive`. The wait is at most a second if its last query timed
- *   out too.
+ * @returns `undefined` for 404, which need not mean that the queue is missing (see `isNotFoundConclusive`). The state
+ *   is `unresponsive` after `timeoutMs`, or after at most a second if the last query timed out too.
  * @throws InvalidName (65) if a name is not a valid path segment
  */
 export async function queryQueue(
@@ -71,10 +61,7 @@ export async function queryQueue(
   }
 }
 
-/**
- * Corrects a queue in a response, in place. It removes `members` and `online` unless they are lists, because the API may
- * return `''` if they do not apply to the queue.
- */
+/** Corrects a queue in place. The API may return `''` for `members` and `online` if they do not apply. */
 export function normalizeQueue<T extends Partial<Queue> | undefined>(queue: T): T {
   for (const field of ['members', 'online'] as const)
     if (queue?.[field] !== undefined && !Array.isArray(queue[field])) delete queue[field]
@@ -83,9 +70,8 @@ export function normalizeQueue<T extends Partial<Queue> | undefined>(queue: T): 
 }
 
 /**
- * Whether a response to `GET /api/queues/{vhost}/{name}` has reliable message counts. If present, they are reliable for
- * a classic queue, and for any queue on a single-node cluster (`GET /api/nodes`, cached). For a quorum queue whose
- * leader is on another node, the responding node reports 0 or an outdated count (3.13.7, 4.2.5).
+ * Whether a response to `GET /api/queues/{vhost}/{name}` has reliable message counts. For a quorum queue whose leader
+ * is on another node, the serving node reports 0 or an outdated count (3.13.7, 4.2.5).
  */
 export const hasOwnCounts = async (client: HttpClient, queue: Queue, field?: Parameters<typeof countOf>[1]) =>
   countOf(queue, field) !== 'unknown' && (!hasStaleCounts(queue) || (await countNodes(client)) === 1)

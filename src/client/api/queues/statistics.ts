@@ -69,9 +69,8 @@ export async function listFirstPage(
 }
 
 /**
- * Lists the unavailable queues that match a virtual host and a name filter: `GET /api/queues[/{vhost}]`. `listFirstPage` may
- * miss them, because it returns only one page, ordered by the statistics. This request is not paginated, so send it only
- * while a node is down.
+ * Lists the matching unavailable queues, which `listFirstPage` may miss: `GET /api/queues[/{vhost}]`. This request is
+ * not paginated, so send it only while a node is down.
  */
 export async function listDownQueues(client: HttpClient, {vhost, filter}: QueueSelection): Promise<MonitoredQueue[]> {
   const query = {columns: ['vhost', 'name', ...availabilityFields].join(), ...noStatistics}
@@ -81,10 +80,7 @@ export async function listDownQueues(client: HttpClient, {vhost, filter}: QueueS
     .filter((queue) => !isAvailable(queue) && queue.name.toLowerCase().includes(filter.toLowerCase()))
 }
 
-/**
- * Fetches the statistics of one queue, with the fields and the metric history that `query` selects:
- * `GET /api/queues/{vhost}/{name}`.
- */
+/** Fetches the statistics of one queue that `query` selects: `GET /api/queues/{vhost}/{name}`. */
 export const getStatistics = <T>(
   client: HttpClient,
   queue: Pick<Queue, 'vhost' | 'name'>,
@@ -93,16 +89,12 @@ export const getStatistics = <T>(
 
 const queueColumns = `consumers,messages_ready,messages_unacknowledged,messages_delayed,messages_details.samples,memory,state,node,leader,members,policy,${rateColumns}`
 
-/**
- * How long `top` waits for a classic queue to report its message counts. The 15-second default of `queryQueue` would stall
- * its refreshes.
- */
+/** The 15-second default of `queryQueue` would stall the refreshes of `top`. */
 const replyTimeoutMs = 2000
 
 /**
- * Returns a queue with its statistics added, for `top`: `GET /api/queues/{vhost}/{name}`. For a classic queue, a second
- * request adds the current message counts. Nothing is added if the queue has been deleted. An unavailable queue is
- * returned without its ready and unacknowledged counts.
+ * Adds its statistics to a queue, and its current counts to a classic one: `GET /api/queues/{vhost}/{name}`. A deleted
+ * queue gets nothing, and an unavailable queue loses its ready and unacknowledged counts.
  */
 export async function addDetails(client: HttpClient, queue: MonitoredQueue): Promise<MonitoredQueue> {
   const query = {...trendQuery, columns: queueColumns}

@@ -44,12 +44,9 @@ export async function listWithTotals(
 }
 
 /**
- * Corrects the state `running` to `minority` for queues that have lost quorum, and to `down` for crashed classic
- * queues. The metadata store still reports a crashed queue as `running` (seen on 4.2.5), so up to `maxRequeriedQueues`
- * classic queues in `records` are checked with `GET /api/queues/{vhost}/{name}`.
+ * The metadata store still reports a crashed classic queue as `running` (seen on 4.2.5), so it must be queried.
  *
- * @param records the queues that are in the metadata store, but missing from the listing with message counts
- *   (`enable_queue_totals`). Such a queue may have crashed, or may just have been declared.
+ * @param records the queues that the listing with counts omitted, which may have crashed or just been declared
  */
 async function correctStates(client: HttpClient, request: QueueRequest, records: readonly Queue[]): Promise<Queue[]> {
   const suspects = records.filter((record) => record.type === 'classic' && isAvailable(record))
@@ -66,11 +63,7 @@ async function correctStates(client: HttpClient, request: QueueRequest, records:
   })
 }
 
-/**
- * Returns the base timeout for a queue listing with message counts, which one unresponsive queue can block. It is ten
- * seconds, or less if --timeout is short or a queue is known to be unresponsive. `listWithAndWithoutTotals` adds a
- * millisecond per queue.
- */
+/** One unresponsive queue can block a listing with message counts. */
 const getListingTimeoutMs = (client: HttpClient) =>
   Math.min(hasFoundUnresponsive(client) ? recheckTimeoutMs : 10_000, client.remainingMs / 4)
 
@@ -121,11 +114,7 @@ export async function listWithAndWithoutTotals(
   return [splitReports.filter((queue) => existing.has(keyOf(queue))), currentRecords]
 }
 
-/**
- * Returns the queues of `response`, a listing with message counts, if it counts as complete; otherwise `undefined`.
- * Such a listing can omit queues that are down. It counts as complete if it is not empty and has only running
- * queues, and the broker is a single node that is not in maintenance mode (`GET /api/nodes`).
- */
+/** A listing with counts can omit queues that are down. This returns it only if it counts as complete. */
 async function findCompleteReports(client: HttpClient, response: Promise<Queue[] | undefined>) {
   // A reverse proxy may block this request. Any other failure recurs in the listings.
   const nodes = await listStates(client).catch(ignoreError(ToolError))
@@ -136,22 +125,14 @@ async function findCompleteReports(client: HttpClient, response: Promise<Queue[]
 }
 
 /**
- * The number of unresponsive queues after which `queryEach` stops querying. Each occupies a connection for up to 15
- * seconds, and all queues of a frozen node are unresponsive.
+ * Each unresponsive queue occupies a connection for up to 15 seconds, and all queues of a frozen node are unresponsive.
  */
 const maxUnresponsiveQueues = 16
 
-/**
- * The maximum number of queues that are queried individually to correct outdated counts or states in a listing. Querying
- * more would take so long that the first results are stale again.
- */
+/** Querying more queues one by one would take so long that the first results are stale again. */
 const maxRequeriedQueues = 200
 
-/**
- * Fetches queues one by one, after an unresponsive queue has blocked the request that lists them all. Queues whose
- * current message counts cannot be read this way, such as streams, are marked with `countsFromStatistics`. The mark
- * tells callers not to rely on the counts.
- */
+/** Queues whose current counts cannot be read one by one, such as streams, are marked with `countsFromStatistics`. */
 async function queryEach(client: HttpClient, queues: readonly Queue[], fields: readonly string[]): Promise<Queue[]> {
   let unresponsiveCount = 0
   const timeoutMs = Math.min(queueTimeoutMs, client.remainingMs / 2)
@@ -181,8 +162,7 @@ async function queryEach(client: HttpClient, queues: readonly Queue[], fields: r
 }
 
 /**
- * Waits for the statistics to refresh, if the setting `wait_for_statistics` is on and a requested count in a response to
- * `GET /api/queues` may be stale. The counts of quorum queues and streams may be; see `hasStaleCounts`.
+ * Waits for the statistics if `wait_for_statistics` is on and a requested count from `GET /api/queues` may be stale.
  *
  * @returns whether it has waited, in which case the caller must fetch the queues again
  */

@@ -16,16 +16,11 @@ import {isNotFoundConclusive, maxNamedObjects, queryQueue, treatsDownQueuesAsMis
 const fields = ['vhost', 'name', ...availabilityFields]
 
 /**
- * Lists the queues of a virtual host that are down, unresponsive or have lost quorum, with the fields that `describeOutage`
- * needs.
+ * Lists the queues that are down, unresponsive or have lost quorum, with the fields that `describeOutage` needs. A few
+ * named queues are fetched with `GET /api/queues/{vhost}/{name}`. For more, or if one may be down,
+ * `GET /api/queues/{vhost}` is sent with and without `enable_queue_totals`, since either alone shows some as running.
  *
- * Up to `maxNamedObjects` named queues are fetched with `GET /api/queues/{vhost}/{name}`. For more, or if one may be down,
- * `GET /api/queues/{vhost}` is sent both with and without `enable_queue_totals`, since either response alone shows some
- * unavailable queues as running.
- *
- * @param names defaults to all queues
- * @param isSuspect selects further queues to return, although they seem available. It is not called if the queues are
- *   fetched only by name.
+ * @param isSuspect selects further queues that seem available. It is not called if queues are fetched only by name.
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function listUnavailable(
@@ -52,11 +47,7 @@ export async function listUnavailable(
   return queues.map(withoutDrained).filter((queue) => !isAvailable(queue) || isSuspect?.(queue))
 }
 
-/**
- * Queries the named queues one by one, and returns the unresponsive ones.
- *
- * @returns `undefined` if one of the named queues may be down or have lost quorum, which only a listing shows
- */
+/** Returns `undefined` if one of the queues may be down or have lost quorum, which only a listing shows. */
 async function listUnresponsive(client: HttpClient, vhost: string, names: readonly string[]) {
   const results = await mapConcurrently(names, (name) => queryQueue(client, {vhost, name}, ['messages']))
   const reports = results.filter((queue) => queue !== undefined)
@@ -68,12 +59,7 @@ async function listUnresponsive(client: HttpClient, vhost: string, names: readon
   return reports.filter((queue) => !isAvailable(queue))
 }
 
-/**
- * Lists the unavailable classic queues whose bindings the API omits: `GET /api/queues/{vhost}`. Empty from 3.13 on; see
- * `treatsDownQueuesAsMissing`.
- *
- * @param name restricts the listing to one queue
- */
+/** Lists the unavailable classic queues whose bindings the API omits before 3.13: `GET /api/queues/{vhost}`. */
 export async function listWithUnknownBindings(client: HttpClient, vhost: string, name?: string): Promise<Queue[]> {
   if (!(await treatsDownQueuesAsMissing(client))) return []
   const records = await list(client, vhost, fields, {source: 'metadata', ...(name !== undefined && {name})})
@@ -81,11 +67,8 @@ export async function listWithUnknownBindings(client: HttpClient, vhost: string,
 }
 
 /**
- * Checks that the API is not omitting bindings of the given virtual hosts from listings and exports. Before 3.13, it
- * omits those of a classic queue whose node is down. On such versions this sends `GET /api/nodes` and, unless all nodes
- * are known to be in service, `GET /api/queues/{vhost}` for each virtual host.
- *
- * @throws ToolError (69) that names a queue whose bindings the API omits
+ * Checks that listings and exports omit no bindings of the virtual hosts: `GET /api/nodes`, and if a node may be out of
+ * service, `GET /api/queues/{vhost}` for each. Throws a ToolError (69) that names the queue if they do.
  */
 export async function assertAllBindingsListed(client: HttpClient, vhostNames: readonly string[]): Promise<void> {
   if (!(await treatsDownQueuesAsMissing(client))) return

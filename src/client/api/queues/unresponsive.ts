@@ -52,13 +52,7 @@ async function fetchReports(client: HttpClient, queues: readonly Queue[], timeou
   )
 }
 
-/**
- * Lists queues with their states and message counts: `GET /api/queues[/{vhost}]?enable_queue_totals=true`. For this
- * request, the broker asks the queues instead of reading its statistics.
- *
- * @returns `undefined` if an unresponsive queue delays the response beyond `timeoutMs`, and an empty array if the
- *   virtual host has been deleted
- */
+/** Returns `undefined` if an unresponsive queue delays the response, and no queues for a deleted virtual host. */
 function listReports(client: HttpClient, vhost: string | undefined, timeoutMs: number): Promise<Queue[] | undefined> {
   const request = createRequest(client.withResponseTimeout(timeoutMs), toListPath('queues', vhost))
   return request(['vhost', 'name', 'messages', ...availabilityFields], queueTotalsOnly)
@@ -66,12 +60,7 @@ function listReports(client: HttpClient, vhost: string | undefined, timeoutMs: n
     .catch(ignoreError(NoResponse))
 }
 
-/**
- * Queries queues one by one for their states and counts.
- *
- * @returns `undefined` if a name is not a valid path segment, or if the broker answers without asking the queue, as it
- *   does before 3.13.1. A running classic queue then has no message count.
- */
+/** Returns `undefined` for a name such as `..`, or if the broker does not ask the queue, as before 3.13.1. */
 async function fetchSingleReports(
   client: HttpClient,
   queues: readonly Queue[],

@@ -7,11 +7,8 @@ import * as vhosts from '../vhosts/index.js'
 import * as session from './index.js'
 
 /**
- * Returns a message to show with an empty list, such as that of queues, if the user has no permissions in the virtual host:
- * `GET /api/whoami` and `GET /api/exchanges[/{vhost}]`.
- *
- * @param vhost defaults to all virtual hosts
- * @returns the message, or `undefined` if the user has permissions or is an administrator
+ * Returns a message to show with an empty list if the user is no administrator and has no permissions in `vhost` (by
+ * default, in any); otherwise `undefined`: `GET /api/whoami` and `GET /api/exchanges[/{vhost}]`.
  */
 export async function describeMissingAccess(client: HttpClient, vhost?: string): Promise<string | undefined> {
   const user = await session.whoami(client)
@@ -22,10 +19,8 @@ export async function describeMissingAccess(client: HttpClient, vhost?: string):
 }
 
 /**
- * Whether the user can see the contents of a virtual host: `GET /api/exchanges[/{vhost}]`. Every virtual host has
- * built-in exchanges, so an empty list means that the user has no access.
- *
- * @param vhost `undefined` to test for access to at least one virtual host
+ * Whether the user can see the contents of `vhost`, or of any if it is `undefined`: `GET /api/exchanges[/{vhost}]`.
+ * Every virtual host has built-in exchanges, so an empty list means that the user has no access.
  */
 export async function hasAccess(client: HttpClient, vhost: string | undefined): Promise<boolean> {
   const requestPath = vhost === undefined ? '/exchanges' : path`/exchanges/${vhost}`
@@ -40,14 +35,11 @@ export async function listAccessibleVhosts(client: HttpClient): Promise<Set<stri
 }
 
 /**
- * Finds the virtual hosts in which the user has permissions: `GET /api/whoami` (cached), then
- * `GET /api/users/{user}/permissions` for an administrator, or `GET /api/exchanges` for a monitoring user. For any
- * other user the result is `visibleNames`, because the API lists only the virtual hosts in which such a user has
- * permissions.
+ * Finds the virtual hosts in which the user has permissions: `GET /api/users/{user}/permissions` for an administrator,
+ * or `GET /api/exchanges` for a monitoring user. To any other user, the API lists only those anyway.
  *
  * @param visibleNames the result of `vhosts.listNames`
- * @returns `undefined` for an administrator of an external authentication backend, such as OAuth 2, whose permissions
- *   the API does not know
+ * @returns `undefined` for an administrator of an external backend, whose permissions the API does not know
  */
 export async function findPermittedVhosts(
   client: HttpClient,

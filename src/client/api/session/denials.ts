@@ -6,9 +6,7 @@ import {exists as vhostExists} from '../vhosts/access.js'
 import {canMonitor, describeGrant, parseTags, whoami} from './index.js'
 
 /**
- * Tells whether an error means that the broker has refused the login (`login`) or that the user lacks a permission
- * (`permission`). Some responses could also mean a missing user tag, such as policymaker; the tags are then read with
- * `GET /api/whoami` (cached).
+ * Tells whether an error is a refused `login` or a missing `permission`, if necessary with `GET /api/whoami` (cached).
  *
  * @returns `undefined` for a missing tag, for a refusal by rmqctl, a gateway or a tunnel, and for any other error
  */

@@ -25,25 +25,17 @@ export async function findAdvertisedIssuer(client: HttpClient): Promise<string |
   return findIn(JSON.stringify(settings ?? {})) ?? findIn(await client.getUiFile('/js/oidc-oauth/bootstrap.js'))
 }
 
-/**
- * Whether the user has the monitoring or administrator tag, and so can list all virtual hosts, nodes, connections and
- * channels. The contents of virtual hosts may still be inaccessible.
- */
+/** Whether the user can list all virtual hosts, nodes, connections and channels, though maybe not their contents. */
 export const canMonitor = ({tags}: CurrentUser) =>
   parseTags(tags).some((tag) => tag === 'administrator' || tag === 'monitoring')
 
-/**
- * Whether the user has the administrator tag. Only administrators can list the contents of virtual hosts in which they
- * have no permissions.
- */
+/** Whether the user is an administrator, who alone can list the contents of virtual hosts without permissions. */
 export const isAdministrator = ({tags}: CurrentUser) => parseTags(tags).includes('administrator')
 
 /**
- * Checks that the user can list the contents of all virtual hosts: `GET /api/whoami`. A user without the administrator
- * tag would silently get an incomplete list.
+ * Checks that the user is an administrator, since others would silently get an incomplete list: `GET /api/whoami`.
  *
- * @param resource a plural noun for the message, such as `queues`
- * @throws ToolError (77) unless the user is an administrator
+ * @throws ToolError (77), which names `resource`, a plural noun such as `queues`
  */
 export async function assertAdministrator(client: HttpClient, resource: string): Promise<void> {
   const user = await whoami(client)
@@ -84,10 +76,8 @@ export const formatGrantCommand = (client: HttpClient, vhost: string, username: 
   client.formatCommand(['set_permissions', '-p', vhost, username, '.*', '.*', '.*'])
 
 /**
- * Rejects a name that contains a newline. For some requests the API acts as an AMQP client and strips newlines from the
- * name, which may then refer to another object.
- *
- * @throws InvalidName (65)
+ * Throws InvalidName (65) for a name with a newline. For some requests the API acts as an AMQP client and strips
+ * newlines from the name, which may then refer to another object.
  */
 export function assertNoNewline(name: string): void {
   if (/[\r\n]/.test(name)) throw new InvalidName(name, 'the broker would strip the newlines and act on another object')

@@ -9,11 +9,7 @@ export interface PartitionOptions {
   'routing-keys'?: string | undefined
 }
 
-/**
- * Validates the flags that define the partitions of a super stream.
- *
- * @throws UsageError (64) with the message of rabbitmq-streams
- */
+/** Validates the flags, and throws a UsageError (64) with the message of rabbitmq-streams. */
 export function assertValidPartitionOptions(options: PartitionOptions): void {
   const {partitions, 'binding-keys': bindingKeys, 'routing-keys': routingKeys} = options
   if (bindingKeys !== undefined && routingKeys !== undefined) throw new UsageError('Specify --binding-keys only.')
@@ -39,11 +35,7 @@ export interface StreamOptions {
   'initial-cluster-size'?: number | undefined
 }
 
-/**
- * Validates the flags that apply to each partition of a super stream.
- *
- * @throws UsageError (64) with the message of rabbitmq-streams
- */
+/** Validates the flags, and throws a UsageError (64) with the message of rabbitmq-streams. */
 export function assertValidStreamOptions(options: StreamOptions): void {
   for (const name of ['max-length-bytes', 'stream-max-segment-size-bytes'] as const) {
     const text = options[name]

@@ -15,7 +15,6 @@ import {assertSupported} from '../versions.js'
 import {toListPath} from '../vhosts/contents.js'
 import {parseMaxAgeMs} from './arguments.js'
 
-/** The fields that stream consumers and publishers share. */
 export interface StreamClient {
   queue: {name: string; vhost: string}
   connection_details: {name: string; node: string}
@@ -61,8 +60,7 @@ export const listConnections = async (client: HttpClient, fields: string[], vhos
   )
 
 /**
- * Lists the stream consumers of a virtual host, or of all: `GET /api/stream/consumers[/{vhost}]`. Returns an empty array for an unknown
- * virtual host.
+ * Lists stream consumers, or none for an unknown virtual host: `GET /api/stream/consumers[/{vhost}]`.
  *
  * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
  */
@@ -70,8 +68,7 @@ export const listConsumers = (client: HttpClient, vhost: string | undefined, fie
   listInVhost<StreamConsumer>(client, 'consumers', vhost, fields)
 
 /**
- * Lists the stream publishers of a virtual host, or of all: `GET /api/stream/publishers[/{vhost}]`. Returns an empty array for an unknown
- * virtual host.
+ * Lists stream publishers, or none for an unknown virtual host: `GET /api/stream/publishers[/{vhost}]`.
  *
  * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
  */
@@ -117,8 +114,7 @@ async function list<T extends Partial<StreamClient>>(
 }
 
 /**
- * Fetches the stored consumer offsets and last publishing IDs of a stream: `GET /api/stream/{vhost}/{name}/tracking` (since
- * 3.13).
+ * Fetches what a stream tracks: `GET /api/stream/{vhost}/{name}/tracking`.
  *
  * @throws StreamUnavailable (69), PluginDisabled (69)
  * @throws ToolError (69) before 3.13

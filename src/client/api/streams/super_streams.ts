@@ -18,8 +18,7 @@ export interface Partition {
 /**
  * Builds one partition of a super stream per binding key, named `{name}-{key}` as by the stream plugin.
  *
- * @param useLegacyQuotes whether error messages quote their detail as `'text'`, like the CLI tools before 3.12, instead of
- *   `~c"text"`
+ * @param useLegacyQuotes whether errors quote their detail like the CLI tools before 3.12
  * @throws SuperStreamRefused (70) for an invalid name or a duplicate key
  */
 export function buildPartitions(name: string, keys: readonly string[], useLegacyQuotes: boolean): Partition[] {
@@ -94,8 +93,7 @@ const objectExists = async (client: HttpClient, objectPath: string): Promise<boo
   (await ignoreNotFound(client.get(objectPath, {columns: 'name'}))) !== undefined
 
 /**
- * Deletes a super stream: `DELETE /api/exchanges/{vhost}/{name}`, then `DELETE /api/queues/{vhost}/{partition}` for
- * each bound stream.
+ * Deletes a super stream: `DELETE /api/exchanges/{vhost}/{name}`, then `DELETE /api/queues/{vhost}/{partition}`.
  *
  * @returns false if there is no such super stream; an ordinary exchange of that name is not deleted
  * @throws ToolError (3) if some streams could not be deleted

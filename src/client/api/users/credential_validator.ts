@@ -1,8 +1,4 @@
-/**
- * Explains why the broker's credential validator has rejected a password.
- *
- * @see https://www.rabbitmq.com/docs/passwords#credential-validation
- */
+/** @see https://www.rabbitmq.com/docs/passwords#credential-validation */
 
 import {getProplistValue} from '../../../lib/erlang/parse.js'
 import {Atom} from '../../../lib/erlang/term.js'
@@ -10,9 +6,8 @@ import type {HttpClient} from '../../http/client.js'
 import * as environment from '../nodes/environment.js'
 
 /**
- * Reconstructs the message with which the broker's `credential_validator` rejects a password, such as
- * `minimum required password length is 12`. The API's error omits it, so it is derived from the validator's settings:
- * `GET /api/config/effective`.
+ * Reconstructs the message with which the broker's `credential_validator` rejects a password, because the API's error
+ * omits it: `GET /api/config/effective`.
  *
  * @returns `undefined` if the settings cannot be read, or if the validator is not one of RabbitMQ's own
  */

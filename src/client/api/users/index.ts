@@ -33,18 +33,11 @@ type UserResponse = User & {password_hash?: unknown; hashing_algorithm?: unknown
 /** A password in plain text, or its salted hash in Base64. An empty hash means no password. */
 export type Password = {password: string} | {password_hash: string; hashing_algorithm?: string}
 
-/**
- * Lists the users: `GET /api/users`.
- *
- * @param fields the response fields to request
- */
+/** Lists the users: `GET /api/users`. */
 export const list = (client: HttpClient, fields: string[]) =>
   client.list<User>('/users', {columns: fields.join(',')}, {name: 'string'})
 
-/**
- * Lists the user names that start with a prefix: one filtered page of `GET /api/users`, or the whole list if more than 500
- * users match or the RabbitMQ version cannot paginate it.
- */
+/** Lists the user names that start with a prefix: `GET /api/users`, filtered by the broker if possible. */
 export async function listNamesByPrefix(client: HttpClient, prefix: string): Promise<string[]> {
   const query = {columns: 'name', name: prefix, page: '1', page_size: '500'}
   const page = await client
@@ -55,8 +48,7 @@ export async function listNamesByPrefix(client: HttpClient, prefix: string): Pro
 }
 
 /**
- * Lists all users with their password hashes: `GET /api/users`. If that omits a hash, the users are read from
- * `GET /api/definitions`.
+ * Lists all users with their password hashes: `GET /api/users`, or `GET /api/definitions` if that omits a hash.
  *
  * @throws MissingFromApi (69) if the definitions omit a hash too
  */
@@ -68,12 +60,7 @@ export async function listWithHashes(client: HttpClient): Promise<UserWithHash[]
     : (await listExported(client)).map(requireKnownHash)
 }
 
-/**
- * Fetches a user with its password hash: `GET /api/users/{name}`. If that omits the hash, the user is read from
- * `GET /api/definitions`.
- *
- * @throws UserNotFound (69)
- */
+/** Like `listWithHashes`, for one user: `GET /api/users/{name}`. Throws UserNotFound (69). */
 export async function getWithHash(client: HttpClient, name: string): Promise<UserWithHash> {
   const userWithHash = withKnownHash(await get(client, name), minHashBytes)
   if (userWithHash) return userWithHash
@@ -85,17 +72,10 @@ export async function getWithHash(client: HttpClient, name: string): Promise<Use
 const listExported = async (client: HttpClient) =>
   (await client.get<{users: UserResponse[]}>('/definitions', {}, {users: 'list'})).users
 
-/**
- * The size of the shortest password hash: four bytes of salt and an MD5 digest. A shorter `password_hash` in
- * `GET /api/users` may be a placeholder such as `REDACTED`, so the hash is then read from `GET /api/definitions`.
- */
+/** Four bytes of salt and an MD5 digest. A shorter `password_hash` may be a placeholder such as `REDACTED`. */
 const minHashBytes = 20
 
-/**
- * Converts a user from the API to a `UserWithHash`. A user without a password gets an empty hash. For other users,
- * returns `undefined` if the password hash or its algorithm is absent, or if the hash looks like a placeholder such as
- * `****`: it is not Base64, or is shorter than `minBytes`.
- */
+/** Returns `undefined` if the hash or its algorithm is absent, or if the hash looks like a placeholder (`****`). */
 function withKnownHash(user: UserResponse, minBytes = 1): UserWithHash | undefined {
   const {name, tags, password_hash: hash, hashing_algorithm: algorithm, has_password: hasPassword} = user
   const base = {name, tags, ...(typeof algorithm === 'string' && {hashing_algorithm: algorithm})}
@@ -111,11 +91,7 @@ function requireKnownHash(user: UserResponse): UserWithHash {
   throw new MissingFromApi(`the management API does not return the password hash of user '${user.name}'`)
 }
 
-/**
- * Fetches a user: `GET /api/users/{name}`.
- *
- * @throws UserNotFound (69)
- */
+/** Fetches a user: `GET /api/users/{name}`. Throws UserNotFound (69). */
 export async function get(client: HttpClient, name: string): Promise<User> {
   return client.get<User>(path`/users/${name}`).catch(translateStatus({404: () => new UserNotFound(name)}))
 }
@@ -133,8 +109,7 @@ export async function exists(client: HttpClient, name: string): Promise<boolean>
 }
 
 /**
- * Creates a user without tags: `PUT /api/users/{name}`. The PUT would overwrite an existing user, so
- * `GET /api/users/{name}` is sent first.
+ * Creates a user without tags: `GET`, then `PUT /api/users/{name}`, which would overwrite an existing user.
  *
  * @throws UserExists (70)
  * @throws ToolError (70) if the user was created concurrently
@@ -161,10 +136,8 @@ export async function create(client: HttpClient, name: string, password: Passwor
 }
 
 /**
- * Creates a user, or replaces its password and tags: `PUT /api/users/{name}`. An empty password hash disables password
- * authentication.
+ * Creates a user, or replaces its password and its comma-separated tags: `PUT /api/users/{name}`.
  *
- * @param tags comma-separated
  * @throws ToolError (65) if the API would trim or corrupt a tag
  */
 export async function put(client: HttpClient, name: string, password: Password, tags: string): Promise<void> {
@@ -172,11 +145,6 @@ export async function put(client: HttpClient, name: string, password: Password, 
   await client.put(path`/users/${name}`, {...password, tags}).catch(explainRejectedPassword(client))
 }
 
-/**
- * Creates a `catch` callback for a request that sets a password. If the broker's `credential_validator` has rejected the
- * password, the callback throws a ToolError (69), with rabbitmqctl's message if `findRejectionMessage` can reconstruct it.
- * Other errors are rethrown.
- */
 const explainRejectedPassword =
   (client: HttpClient) =>
   async (error: unknown): Promise<never> => {
@@ -232,11 +200,7 @@ async function update(client: HttpClient, name: string, buildBody: () => Promise
   )
 }
 
-/**
- * Deletes a user: `DELETE /api/users/{name}`.
- *
- * @throws UserNotFound (69)
- */
+/** Deletes a user: `DELETE /api/users/{name}`. Throws UserNotFound (69). */
 export async function remove(client: HttpClient, name: string): Promise<void> {
   await client.delete(path`/users/${name}`).catch(translateStatus({404: () => new UserNotFound(name)}))
 }

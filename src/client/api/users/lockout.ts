@@ -9,12 +9,10 @@ import type {CurrentUser} from '../session/index.js'
 type UserChanges = ReadonlyMap<string, JsonObject | undefined>
 
 /**
- * Checks whether changes to users would lock out the user that rmqctl logs in as. Sends `GET /api/whoami` and
- * `GET /api/users`, but only if `changes` include that user.
+ * Checks whether changes would lock out the user that rmqctl logs in as: `GET /api/whoami` and `GET /api/users`.
  *
  * @returns a warning, if rmqctl's credentials will no longer be those of an administrator
- * @throws NothingChanged (2) if no administrator in the broker's internal user database could log in afterwards, unless
- *   `allow_lockout` is set
+ * @throws NothingChanged (2) if no internal administrator could log in afterwards, unless `allow_lockout` is set
  */
 export async function checkLockout(client: HttpClient, changes: UserChanges): Promise<string | undefined> {
   const login = await client.login.getCredentials()
@@ -39,7 +37,7 @@ export async function checkLockout(client: HttpClient, changes: UserChanges): Pr
   )
 }
 
-/** Returns the users as they will be after the changes, by name. A deleted user has no fields. */
+/** A deleted user has no fields. */
 function predictUsers(listed: readonly JsonObject[], changes: UserChanges) {
   const users = new Map(listed.map((user) => [user.name, user]))
   for (const [name, fields] of changes) users.set(name, fields ? {...users.get(name), ...fields} : {})
@@ -62,29 +60,20 @@ export async function checkRequest(client: HttpClient, {method, path, body}: Cha
   return checkLockout(client, new Map([[name, method === 'DELETE' ? undefined : withDefaults(fields)]]))
 }
 
-/**
- * Adds the values that the broker assumes for the omitted fields of a user. The broker clears a password that a request
- * omits (`put_user` in rabbit_auth_backend_internal.erl).
- */
+/** The broker clears a password that a request omits (`put_user` in rabbit_auth_backend_internal.erl). */
 const withDefaults = (user: JsonObject): JsonObject => ({
   ...user,
   password_hash: user.password_hash ?? '',
   tags: user.tags ?? (String(user.administrator) === 'true' ? 'administrator' : ''),
 })
 
-/**
- * Whether a user has the administrator tag. Tags are a list or a comma-separated string. In a list, `administrator,x`
- * is one tag.
- */
+/** Tags are a list or a comma-separated string. In a list, `administrator,x` is one tag. */
 const hasAdministratorTag = ({tags}: JsonObject) =>
   Array.isArray(tags) ? tags.includes('administrator') : /(^|,) *administrator *(,|$)/.test(String(tags))
 
 const canAdminister = (user: JsonObject) => hasAdministratorTag(user) && hasPassword(user)
 
-/**
- * Whether a user has a password with which it can log in. The broker refuses a login with an empty password. RabbitMQ
- * 4.4 returns `has_password` instead of the hash.
- */
+/** The broker refuses a login with an empty password. RabbitMQ 4.4 returns `has_password` instead of the hash. */
 const hasPassword = (user: JsonObject) =>
   Boolean(user.password ?? (user.password_hash === undefined ? user.has_password : isWellFormedHash(user))) &&
   !accepts(user, '')

@@ -39,10 +39,7 @@ const isAdministratorRequired = (error: unknown) =>
 
 const isListed = async (client: HttpClient, name: string) => (await listNames(client)).includes(name)
 
-/**
- * Appends a "Did you mean" suggestion to the error for an unknown virtual host, if `GET /api/vhosts` has a similar
- * name.
- */
+/** Adds "Did you mean" to the error for an unknown virtual host, if `GET /api/vhosts` has a similar name. */
 export async function withNameSuggestion(client: HttpClient, name: string, error: ToolError): Promise<ToolError> {
   const similarName = findClosestMatch(name, await listNames(client).catch(() => []))
   if (similarName === undefined) return error
@@ -52,8 +49,7 @@ export async function withNameSuggestion(client: HttpClient, name: string, error
 
 /**
  * Whether a virtual host is missing or hidden from the user, as shown by a 404 for its default exchange:
- * `GET /api/exchanges/{vhost}/amq.default`. `explainNotFound` distinguishes the two cases. The result is false if the broker
- * refuses access with 401 instead.
+ * `GET /api/exchanges/{vhost}/amq.default`. The result is false if the broker refuses access with 401 instead.
  */
 export const isHiddenOrMissing = (client: HttpClient, name: string): Promise<boolean> =>
   client.get(path`/exchanges/${name}/amq.default`, {...noStatistics, columns: 'name'}).then(
@@ -84,9 +80,8 @@ export const noAccessError = (client: HttpClient, username: string, name: string
   new MissingPermission(client.url, name, `user '${username}' has no access to virtual host '${name}'.`)
 
 /**
- * Determines whether a 404 means that a virtual host is missing, or that the user has no access to it (4.3.6). Only
- * administrators and monitoring users can tell the difference. Requests `GET /api/whoami` and, for a monitoring user,
- * `GET /api/vhosts`.
+ * Determines whether a 404 means that a virtual host is missing, or that the user has no access to it (4.3.6):
+ * `GET /api/whoami` and `GET /api/vhosts`. Only administrators and monitoring users can tell the difference.
  *
  * @returns VhostNotFound (65), or ToolError (77) if the virtual host may exist but the user has no access to it
  */

@@ -5,13 +5,11 @@ import {path} from '../../http/path.js'
 import {assertExists, explainNotFound} from './access.js'
 
 /**
- * Lists the objects of one type, such as `queues`, in a virtual host: `GET /api/{resource}/{vhost}`. If the virtual
- * host's name is not a valid path segment, such as `..`, filters the objects from `GET /api/{resource}`. Returns an
- * empty array if the RabbitMQ version lacks this type of object.
+ * Lists the objects of one type in a virtual host: `GET /api/{resource}/{vhost}`, or `GET /api/{resource}` for a name
+ * such as `..`. Returns an empty array if the RabbitMQ version lacks this type of object.
  *
  * @param name the virtual host, or `undefined` for all that the user can access; each item then has a `vhost` field
- * @param fetchItems sends the GET for a path. Its further arguments, such as `vhost`, are fields that it must request
- *   too.
+ * @param fetchItems sends the GET for a path, and must also request the given `fields`
  * @throws VhostNotFound (65)
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
@@ -38,12 +36,7 @@ export async function listContents<T>(
   }
 }
 
-/**
- * Lists the objects of one type, such as `queues`, in a virtual host: `GET /api/{resource}/{vhost}`. Returns an empty
- * array for a virtual host that is known not to exist, as rabbitmqctl does.
- *
- * @throws ToolError (77) if the virtual host may exist but the user has no access to it
- */
+/** Like `listContents` (`GET /api/{resource}/{vhost}`), but empty for a missing virtual host, as in rabbitmqctl. */
 export async function listContentsOrEmpty<T>(...args: Parameters<typeof listContents<T>>): Promise<T[]> {
   return (await listContents(...args).catch(ignoreError(VhostNotFound))) ?? []
 }
@@ -54,9 +47,6 @@ export const toListPath = (resource: string, vhost?: string) =>
 
 export type VhostResource = 'queues' | 'exchanges' | 'bindings' | 'consumers' | 'policies' | 'operator-policies'
 
-/**
- * Lists the objects of one type, such as `queues`, in one virtual host, or in all that the user can see:
- * `GET /api/{resource}[/{vhost}]`.
- */
+/** Lists the objects in one virtual host, or in all that the user can see: `GET /api/{resource}[/{vhost}]`. */
 export const listVisible = <T>(client: HttpClient, resource: VhostResource, vhost?: string, query = {}) =>
   client.list<T>(toListPath(resource, vhost), query)

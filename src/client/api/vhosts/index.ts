@@ -112,10 +112,7 @@ export async function update(client: HttpClient, name: string, change: VhostChan
   }
 }
 
-/**
- * Fetches the description, tags and default queue type of a virtual host, so that an update can include them:
- * `PUT /api/vhosts/{name}` would reset omitted ones. Before 3.8, virtual hosts have no metadata.
- */
+/** Before 3.8, virtual hosts have no metadata. */
 async function getMetadata(client: HttpClient, name: string) {
   const {metadata, ...topLevelFields} = await get(client, name, ['metadata', 'description', 'tags'])
   const isIncomplete = topLevelFields.description === undefined || topLevelFields.tags === undefined
@@ -126,11 +123,9 @@ async function getMetadata(client: HttpClient, name: string) {
 }
 
 /**
- * Updates deletion protection (`POST` or `DELETE /api/vhosts/{name}/deletion/protection`) and then metadata
- * (`PUT /api/vhosts/{name}`).
+ * Calls `setDeletionProtection` and then `update` (`PUT /api/vhosts/{name}`), and throws their errors.
  *
- * @throws ToolError (3) if the protection was changed but the metadata update then failed; otherwise the errors of
- *   `update` and `setDeletionProtection`
+ * @throws ToolError (3) if the protection was changed but the metadata update then failed
  */
 export async function updateMetadata(
   client: HttpClient,

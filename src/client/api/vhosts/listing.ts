@@ -15,10 +15,7 @@ export type Vhost = {
   metadata?: VhostMetadata
 }
 
-/**
- * The metadata of a virtual host. Fields that were never set are absent. Some RabbitMQ versions return more fields than are
- * declared here.
- */
+/** Fields that were never set are absent. Some RabbitMQ versions return more fields than are declared here. */
 export type VhostMetadata = {
   description?: string
   tags?: string[]
@@ -26,11 +23,7 @@ export type VhostMetadata = {
   default_queue_type?: string
 }
 
-/**
- * Lists the virtual hosts visible to the user, without statistics: `GET /api/vhosts`.
- *
- * @param fields the response fields to request, in addition to `name`
- */
+/** Lists the virtual hosts visible to the user, with `name` and `fields` but no statistics: `GET /api/vhosts`. */
 export function list(client: HttpClient, fields: string[]): Promise<Vhost[]> {
   const columns = [...new Set([...fields, 'name'])].join(',')
   return client.list<Vhost>('/vhosts', {columns, ...noStatistics}, {name: 'string'}, isDeleted)
@@ -40,8 +33,8 @@ export function list(client: HttpClient, fields: string[]): Promise<Vhost[]> {
 export const listNames = async (client: HttpClient) => (await list(client, ['name'])).map(({name}) => name)
 
 /**
- * Whether an item of `GET /api/vhosts` was deleted during the request. Such a virtual host is still listed, but without
- * any fields (3.10.8) or with only the node's default queue type (4.2.5).
+ * A virtual host that was deleted during the request is still listed, but without any fields (3.10.8) or with only the
+ * node's default queue type (4.2.5).
  */
 function isDeleted(item: unknown): boolean {
   if (Array.isArray(item)) return item.length === 0
@@ -49,10 +42,7 @@ function isDeleted(item: unknown): boolean {
   return fields.sort().join() === 'default_queue_type,metadata'
 }
 
-/**
- * Lists the names of the virtual hosts that are not running on the given node: `GET /api/vhosts`. Empty before 3.7,
- * where the API does not report their states.
- */
+/** Lists the virtual hosts that are down on a node: `GET /api/vhosts`. Empty before 3.7, which reports no states. */
 export async function listDownOn(client: HttpClient, node: string): Promise<string[]> {
   const vhosts = await list(client, ['name', 'cluster_state'])
   const names = vhosts.filter(({cluster_state}) => cluster_state?.[node] !== 'running').map(({name}) => name)
