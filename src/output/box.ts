@@ -3,8 +3,8 @@ import {strlen} from 'cli-table3/src/utils.js'
 import {type CellGrid, measureColumns} from './layout.js'
 
 /**
- * The most rows that are drawn at once. The run time of cli-table3 is quadratic in the number of rows, and grows even
- * faster with the height of a row. Long tables are therefore drawn in chunks, and tall rows line by line.
+ * The run time of cli-table3 is quadratic in the number of rows, and grows even faster with the height of a row. Long
+ * tables are therefore drawn in chunks, and tall rows line by line.
  */
 const maxChunkRows = 200
 const maxRowHeight = 10

@@ -5,10 +5,7 @@ import {type Input, Io, type Output} from './io.js'
 import {Shutdown} from './signals.js'
 
 interface CaptureOptions {
-  /**
-   * The stream on which the captured output will be printed. The nested command formats for that stream, for example for its
-   * width, but without colours.
-   */
+  /** The stream on which the output will be printed. The nested command formats for it, but without colours. */
   target?: Output
   /** Opens standard input, which is empty by default. */
   openStdin?: () => Input
@@ -18,7 +15,6 @@ const pipeCapabilities = {isTTY: false, isInteractive: false, canRedraw: false}
 
 /** Buffers the output of a command that runs inside another one, such as a line of `batch` or a refresh of --watch. */
 export class Capture {
-  /** The `Context` to give the nested command, so that its output is captured. */
   readonly context: Context
   stderr = ''
   readonly #chunks: Uint8Array[] = []
@@ -42,7 +38,6 @@ export class Capture {
     this.context = {io, env: parent.env, signal: shutdown.signal, shutdown}
   }
 
-  /** The raw bytes written to stdout. */
   get bytes(): Buffer {
     return Buffer.concat(this.#chunks)
   }
@@ -55,7 +50,6 @@ export class Capture {
 
 /** Holds back the output of nested commands, so that it can be printed later exactly as they would have printed it. */
 export class DeferredOutput {
-  /** The `Context` to give the nested commands, so that their output is held back. */
   readonly context: Context
   readonly #writes: {text: string; isStderr: boolean}[] = []
   readonly #io: Io
@@ -72,11 +66,7 @@ export class DeferredOutput {
     this.context = {...parent, io: new Io({stdin: Readable.from([]), stdout, stderr}, io.options, io)}
   }
 
-  /**
-   * Prints the buffered stdout and stderr of the nested commands, and empties the buffer.
-   *
-   * @param messages the texts already printed to stderr, which are not repeated. New texts are added to the set.
-   */
+  /** Prints and empties the buffer. Texts on stderr are skipped if `messages` has them, and otherwise added to it. */
   flush(messages: Set<string>): void {
     for (const {text, isStderr} of this.#writes.splice(0)) {
       if (!isStderr) this.#io.printRedacted(text)

@@ -2,10 +2,7 @@ import {formatAddressTuple} from '../lib/erlang/address.js'
 import {formatNumberTerm, formatOnOneLine, prettyPrint} from '../lib/erlang/print.js'
 import {Atom, atomName, Bytes, isList, isNumber, type Term, TermMap, Tuple} from '../lib/erlang/term.js'
 
-/**
- * Formats a value as rabbitmqctl does in tables: strings unchanged, lists in brackets, pairs in braces, IP addresses in
- * their usual notation, and most other values as Erlang terms.
- */
+/** Formats a value as rabbitmqctl does in tables. */
 export function formatCell(term: Term): string {
   if (typeof term === 'string') return term
   if (isNumber(term)) return formatNumberTerm(term)

@@ -4,7 +4,7 @@ import type {Metric, PluginResult} from './nagios.js'
 
 /** The result of a health check. `Printer.printCheck` formats it as text, as an object, or for Nagios. */
 export interface CheckResult {
-  /** The outcome of the health check. WARNING exits with 0 like OK, unless the formatter is `nagios`. */
+  /** WARNING exits with 0 like OK, unless the formatter is `nagios`. */
   status: PluginResult['status']
   /** What the health check has found, in one or more lines. */
   summary: string

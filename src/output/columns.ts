@@ -13,12 +13,8 @@ export interface Column<R> {
   readonly readPlain?: (item: R) => Term
   /** The name of the column to suggest instead. Set only if the API cannot provide this one. */
   readonly nearest?: string
-  /**
-   * Whether rabbitmqctl prints Erlang process IDs in this column. The API lacks them, so rmqctl prints another value, such
-   * as the name of the connection or the node.
-   */
+  /** Whether rabbitmqctl prints Erlang process IDs here. The API lacks them, so rmqctl prints another value. */
   readonly isPidSubstitute?: true
-  /** Whether the column is an rmqctl extension, which rabbitmqctl does not have. */
   readonly isExtension?: true
   readonly displayFormat?: DisplayFormat
 }
@@ -83,24 +79,16 @@ export const getNestedField = (path: string, item: unknown): unknown =>
 const getField = (value: unknown, name: string): unknown =>
   (value as Record<string, unknown> | null | undefined)?.[name]
 
-/**
- * Defines columns that the API cannot provide, each with a similar column to suggest instead. They are printed empty, with
- * a warning.
- */
+/** Defines columns that the API lacks, each with one to suggest instead. They are printed empty, with a warning. */
 export const unavailable = <K extends string>(nearest: Record<K, string>): Record<K, Column<unknown>> =>
   buildRecord(Object.keys(nearest) as K[], (name) => ({requiredFields: [], read: () => null, nearest: nearest[name]}))
 
-/**
- * Defines a column in which rabbitmqctl prints Erlang process IDs. The API lacks them, so `read` supplies another value,
- * such as the name of the connection or the node.
- */
+/** Defines a column in which `read` supplies a substitute for process IDs, such as the name of the connection. */
 export const pidSubstitute: typeof column = (requiredFields, read) => ({requiredFields, read, isPidSubstitute: true})
 
-/** Marks columns as rmqctl extensions, which rabbitmqctl does not have. */
 export const extension = <K extends string, R>(columns: Record<K, Column<R>>): Record<K, Column<R>> =>
   buildRecord(Object.keys(columns) as K[], (name) => ({...columns[name], isExtension: true as const}))
 
-/** Sets the display format of columns on a terminal. */
 export const displayAs = <K extends string, R>(
   displayFormat: DisplayFormat,
   columns: Record<K, Column<R>>,
@@ -121,10 +109,7 @@ export function parseColumnNames(columns: Readonly<Record<string, unknown>>, arg
 /** Converts strings of space-separated column names to one array: `('a b', 'c')` gives `['a', 'b', 'c']`. */
 export const splitNames = (...lines: string[]): string[] => lines.flatMap((line) => line.split(' ').filter(Boolean))
 
-/**
- * Returns the value of a column for one item. The item is untyped, because commands declare their columns in a static
- * field, which cannot refer to the type of their items.
- */
+/** The item is untyped, because columns are declared in a static field, which cannot refer to the type of items. */
 export const readCell = (column: Column<never> | undefined, item: unknown): Term => column?.read(item as never) ?? null
 
 /** @param isPlain see `Printer.isPlain` */
@@ -153,10 +138,8 @@ const buildRecord = <K extends string, V>(names: readonly K[], createValue: (nam
   Object.fromEntries(names.map((name) => [name, createValue(name)])) as Record<K, V>
 
 /**
- * Defines a column in which rabbitmqctl prints Erlang process IDs. The API lacks them, so each is printed as its node, such
- * as `<rabbit@mq1>`. An empty value would shift the columns for awk and `read`.
- *
- * @param findNodes returns the node of the process, a list for several, or `undefined` if there is none
+ * Defines a column that prints each process ID as its node, such as `<rabbit@mq1>`. An empty value would shift the
+ * columns for awk and `read`.
  */
 export const pidColumn = <R>(
   requiredFields: string[],

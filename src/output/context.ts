@@ -3,17 +3,11 @@ import type {Writable} from 'node:stream'
 import {type Input, Io, type Output} from './io.js'
 import {Shutdown} from './signals.js'
 
-/**
- * A command's access to its process. `main` creates one, and a command that runs another command derives a child:
- * `{...context, io}`. Functions take only the parts that they need.
- */
+/** A command's access to its process. A command that runs another derives a child: `{...context, io}`. */
 export interface Context {
   readonly io: Io
   readonly env: NodeJS.ProcessEnv
-  /**
-   * Aborted by a termination signal. Work inside `shutdown.defer` should then finish what is in flight.
-   * `signal.reason` is then `SIGINT`, `SIGTERM` or `SIGHUP`.
-   */
+  /** Aborted by SIGINT, SIGTERM or SIGHUP, its `reason`. Work in `shutdown.defer` should finish what is in flight. */
   readonly signal: AbortSignal
   readonly shutdown: Shutdown
 }

@@ -5,8 +5,7 @@ import type {Context} from './context.js'
 import type {Io} from './io.js'
 
 /**
- * Checks that stdout is not buffered in memory, so that `flushDurably` can deliver the output. Call it before the first
- * request of a command that removes the messages it prints.
+ * Call this before the first request of a command that removes the messages it prints.
  *
  * @throws UsageError if the command runs inside another one, which buffers its output
  */

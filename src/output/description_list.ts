@@ -11,10 +11,7 @@ export const formatParagraph = (text: string, width: number, indent = 0): string
 
 export type DescriptionListItem = readonly [term: string, meaning: string]
 
-/**
- * Formats a two-column list, as in help pages: labels such as flag names on the left, and their descriptions on the right. A
- * label that is too wide for its column gets a line of its own.
- */
+/** Formats a two-column list, as in help pages. A term that is too wide for its column gets a line of its own. */
 export function formatDescriptionList(
   items: readonly DescriptionListItem[],
   width: number,

@@ -55,16 +55,12 @@ function formatForDisplay(term: Term, displayFormat: DisplayFormat | undefined):
   return isInteger(term) ? formatCount(term) : formatNumber(term)
 }
 
-/**
- * Returns the column with a newline in its heading, if the heading exceeds 12 characters. The newline follows the last
- * `_` or `.` in the first 70% of the heading, if there is one.
- */
+/** Returns the column with a newline in its heading, after a `_` or `.`, if the heading exceeds 12 characters. */
 export function foldHeading(column: DisplayColumn): DisplayColumn {
   const firstLine = new RegExp(`^(?=.{13}).{0,${Math.floor(column.heading.length * 0.7)}}[_.]`)
   return {...column, heading: column.heading.replace(firstLine, '$&\n')}
 }
 
-/** The smallest width to which a column is truncated. */
 const minTruncatedWidth = 10
 
 /**
@@ -100,11 +96,9 @@ export function fitColumns(columns: readonly DisplayColumn[], maxLineWidth: numb
   return columns.every((column, index) => keepsKeysDistinct(column, widths[index] ?? 0)) ? widths : undefined
 }
 
-/** Whether distinct values of a key column remain distinct after truncation. */
 const keepsKeysDistinct = ({isKey, texts}: DisplayColumn, width: number) =>
   !isKey || new Set(truncateCells(texts, width, '~', true)).size === new Set(texts).size
 
-/** Whether the columns fit without truncation. */
 export const fitsEntirely = (columns: readonly DisplayColumn[], maxLineWidth: number): boolean =>
   lineWidth(columns.map(({heading, texts}) => maxOf([heading, ...texts].map(measureWidth)))) <= maxLineWidth
 

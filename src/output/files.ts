@@ -38,22 +38,13 @@ export async function replaceFile(shutdown: Shutdown, path: string, text: string
   }
 }
 
-/**
- * The error codes after which a file is overwritten in place instead of atomically: its directory is not writable, or the
- * file is itself mounted into a container.
- */
+/** The directory is not writable, or the file is itself mounted into a container. */
 const inPlaceErrorCodes = new Set(['EACCES', 'EPERM', 'EROFS', 'EBUSY'])
 
-/**
- * Whether a directory is `/dev`, `/dev/fd` or under `/proc`. Paths there must be written to directly and never
- * replaced, even if they look like a regular file, as `/dev/stdout` does when it is redirected to one.
- */
+/** Paths there must never be replaced, even if they look like a regular file, as a redirected `/dev/stdout` does. */
 const isSystemDirectory = (directory: string) => /^\/(dev|dev\/fd|proc\/.*)$/.test(directory)
 
-/**
- * Whether a file that is being overwritten may keep its owner and mode: true if the current user owns it, or its directory
- * is not world-writable. In a directory such as `/tmp`, another user may have planted the file.
- */
+/** Whether a file may keep its owner and mode. In a directory such as `/tmp`, another user may have planted it. */
 const isTrustedFile = async ({uid}: Stats, directory: string) =>
   uid === process.getuid?.() || ((await stat(directory)).mode & 0o002) === 0
 

@@ -1,10 +1,7 @@
 import {commandMarker} from '../lib/text.js'
 import {measureWidth} from './width.js'
 
-/**
- * Matches a word and the spaces before it. Quoted text is part of one word, as in a shell. The apostrophe in a word
- * such as `queue's` does not start a quotation.
- */
+/** Matches a word and the spaces before it. Quoted text is one word, but `queue's` starts no quotation. */
 const wordPattern = / *(?:\\[^ ]|(?<!\w)'[^']*'|"[^"]*"|[^ ])+/g
 
 /**

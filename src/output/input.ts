@@ -16,10 +16,7 @@ const notTextReason = 'not text in UTF-8, or in UTF-16 with a byte order mark'
 
 /** Input that is not text (exit code 65). The message does not quote the input, which may contain secrets. */
 export class NotText extends ToolError {
-  /**
-   * The reason for the error. It takes the place of a file system error code such as ENOENT, so that callers can report
-   * both in the same way.
-   */
+  /** This stands in for a file system error code such as ENOENT, so that callers can report both in the same way. */
   readonly code = notTextReason
 
   /** @param source the name of the input, such as `standard input` */
@@ -28,16 +25,10 @@ export class NotText extends ToolError {
   }
 }
 
-/** Detects the encoding from the byte order mark. The default is UTF-8. */
 const detectEncoding = ([first, second]: Buffer) =>
   first === 0xff && second === 0xfe ? 'utf-16le' : first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
 
-/**
- * Decodes UTF-8 strictly.
- *
- * @throws NotText for invalid UTF-8, and for a NUL byte, which indicates binary data, UTF-32, or UTF-16 without a byte
- *   order mark
- */
+/** A NUL byte indicates binary data, UTF-32, or UTF-16 without a byte order mark. */
 function decodeUtf8(bytes: Buffer, source: string): string {
   if (!isUtf8(bytes) || bytes.includes(0)) throw new NotText(source)
   return bytes.toString()
@@ -58,11 +49,9 @@ function createUtf16Transcoder(encoding: string, source: string) {
 const stripBom = (text: string) => text.replace(/^\ufeff/, '')
 
 /**
- * Decodes UTF-8, or UTF-16 with a byte order mark, which Windows PowerShell writes. The mark is removed; newlines are
- * unchanged.
+ * Decodes UTF-8, or UTF-16 with a byte order mark, which Windows PowerShell writes. The mark is removed.
  *
- * @param source names the input in the error message
- * @throws NotText
+ * @throws NotText, which names `source`
  */
 export function decodeText(bytes: Buffer, source: string): string {
   const encoding = detectEncoding(bytes)
@@ -71,14 +60,9 @@ export function decodeText(bytes: Buffer, source: string): string {
   )
 }
 
-/**
- * Reads a text file, as UTF-8 or as UTF-16 with a byte order mark.
- *
- * @throws NotText, or a file system error
- */
+/** Reads a file and decodes it with `decodeText`. @throws NotText, or a file system error */
 export const readTextFile = async (path: string): Promise<string> => decodeText(await readFile(path), path)
 
-/** Reads a text file synchronously, as UTF-8 or as UTF-16 with a byte order mark. */
 export const readTextFileSync = (path: string): string => decodeText(readFileSync(path), path)
 
 type Chunks = AsyncIterable<Buffer | string> | Iterable<Buffer>
@@ -95,10 +79,7 @@ export async function readBytes(io: Io, path: string): Promise<Buffer> {
   return path === '-' ? buffer(io.stdin) : readFile(path)
 }
 
-/**
- * Yields lines without their newlines as they arrive, decoded as by `decodeText`.
- * @throws NotText when it reaches a line that is not text
- */
+/** Yields lines without their newlines as they arrive, decoded as by `decodeText`. @throws NotText */
 export async function* readTextLines(input: Chunks, source: string): AsyncGenerator<string, undefined> {
   let isFirst = true
   for await (const line of splitLines(toUtf8(input, source))) {

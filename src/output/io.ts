@@ -6,10 +6,7 @@ import {type Activity, ProgressLine} from './progress.js'
 import {Redactor} from './redactor.js'
 import {escapeForTerminal, escapeLineForTerminal, escapeStyledForTerminal, joinLines} from './terminal.js'
 
-/**
- * How often a long wait may log its progress if `logsWaits` is set. The same line is repeated only after
- * `waitLogRepeatMs`.
- */
+/** How often a long wait may log its progress. The same line is repeated only after `waitLogRepeatMs`. */
 const waitLogIntervalMs = 5000
 const waitLogRepeatMs = 29_000
 
@@ -21,10 +18,7 @@ export interface Output {
   readonly rows?: number | undefined
   /** The file descriptor, unless the stream is in memory. */
   readonly fd?: number | undefined
-  /**
-   * Whether rmqctl may add hints and formatting that rabbitmqctl does not print. True if the stream is a terminal and
-   * rmqctl was not invoked under the name of a RabbitMQ CLI tool.
-   */
+  /** Whether the stream is a terminal outside compatibility mode, so that rmqctl may add hints and formatting. */
   readonly isInteractive: boolean
   /** Whether text can be redrawn in place: true on a terminal, unless `TERM` is `dumb`, as in some editors. */
   readonly canRedraw: boolean
@@ -38,10 +32,7 @@ export interface Output {
 export type Input = Readable & {isTTY?: boolean}
 
 export interface Streams {
-  /**
-   * Standard input. Access it only when needed: doing so makes a pipe non-blocking, also for other programs that share
-   * it.
-   */
+  /** Access this only when needed: doing so makes a pipe non-blocking, also for other programs that share it. */
   readonly stdin: Input
   readonly stdout: Output
   readonly stderr: Output
@@ -56,15 +47,11 @@ export interface LiveView {
 }
 
 interface IoOptions {
-  /** Whether rmqctl was invoked under the name of one of RabbitMQ's CLI tools. */
   isCompatibilityMode: boolean
   /** Whether the locale of the terminal lacks UTF-8. */
   isAscii: boolean
   showsProgress: boolean
-  /**
-   * Whether a long wait is reported in ordinary lines on stderr, because stderr cannot redraw a progress line, as in a CI
-   * log.
-   */
+  /** Whether a long wait is reported in ordinary lines, because stderr cannot redraw a line, as in a CI log. */
   logsWaits: boolean
 }
 
@@ -84,10 +71,7 @@ export class Io {
    * warning's text as a password.
    */
   readonly requestRedactor: Redactor
-  /**
-   * Whether the output may quote untrusted text, such as a definitions file or another user's shovel. `errorVerbatim`
-   * and the formatters then escape control characters even if the output is piped.
-   */
+  /** Whether the output may quote untrusted text, such as a definitions file. It is then escaped even in a pipe. */
   hasUntrustedInput = false
   /** The `Io` of the process, for prompts and notices that must not be buffered. */
   readonly root: Io
@@ -95,10 +79,7 @@ export class Io {
   liveView: LiveView | undefined
   readonly #streams: Streams
   readonly #warnings = new Set<string>()
-  /**
-   * When each progress message of a long wait was last written to stderr, by its text. Concurrent waits with the same text
-   * are therefore logged once.
-   */
+  /** When each text was last logged, so that concurrent waits with the same text are logged once. */
   readonly #waitLogTimes = new Map<string, number>()
   #progress: ProgressLine | undefined
   #deferredLine: string | undefined
@@ -121,7 +102,6 @@ export class Io {
     return this.#streams.stdin
   }
 
-  /** Whether a user can respond to a prompt. */
   get canPrompt(): boolean {
     return this.root.stdin.isTTY === true && this.root.stderr.isTTY
   }
@@ -137,10 +117,7 @@ export class Io {
     this.#write(this.stdout, this.stdout.isTTY ? escapeStyledForTerminal(text) : text)
   }
 
-  /**
-   * Waits at most `timeoutMs` for pending writes to stdout to complete, so that output for a slow pipe does not pile up in
-   * memory.
-   */
+  /** Waits at most `timeoutMs` for pending writes to stdout, so that output for a slow pipe does not pile up. */
   async drain(timeoutMs: number): Promise<void> {
     if (this.stdout.isBuffered) return
     let cancelTimer = () => {}
@@ -158,36 +135,24 @@ export class Io {
     else this.#write(this.stdout, bytes)
   }
 
-  /**
-   * Writes one line of prose to stdout. It is escaped, so that a newline in an object's name cannot forge another line,
-   * and wrapped if `stdout.isInteractive` is true.
-   */
+  /** Writes a line of prose to stdout, wrapped if interactive. It is escaped, so that a name cannot forge a line. */
   log(line: string): void {
     this.printRedacted(foldFor(this.stdout, joinLines([this.redactor.text(line)])))
   }
 
-  /**
-   * Writes lines of prose to stdout, redacted and escaped but not wrapped.
-   *
-   * @param hasStyles whether they may contain rmqctl's colours
-   */
+  /** Writes lines of prose to stdout, redacted and escaped but not wrapped. `hasStyles` keeps rmqctl's colours. */
   printLines(lines: readonly string[], {hasStyles = false, redactor = this.redactor} = {}): void {
     const redacted = lines.map((line) => redactor.text(line))
     this.printRedacted(joinLines(redacted, hasStyles && this.stdout.hasColor))
   }
 
-  /**
-   * Writes a line to stdout without wrapping it. Use it for data, and for text that must match the output of RabbitMQ's
-   * CLI tools. Secrets are redacted. Control characters are escaped only on a terminal.
-   */
+  /** Writes data, or text that must match a CLI tool, to stdout: redacted, unwrapped, escaped only on a terminal. */
   logVerbatim(line: string): void {
     this.flushDeferredLine()
     this.writeRedacted(this.stdout, this.redactor.text(`${line}\n`))
   }
 
-  /**
-   * Writes a banner, such as `Listing queues ...`, to stdout. It is redacted, and wrapped and escaped only on a terminal.
-   */
+  /** Writes a banner, such as `Listing queues ...`, to stdout. It is wrapped and escaped only on a terminal. */
   logBanner(line: string): void {
     this.flushDeferredLine()
     this.writeRedacted(this.stdout, foldFor(this.stdout, this.redactor.text(`${line}\n`)))
@@ -204,10 +169,7 @@ export class Io {
     this.#writeError(this.hasUntrustedInput ? escapeLineForTerminal(redacted) : redacted, usage)
   }
 
-  /**
-   * Writes a message to stderr. Unlike `warn`, it is never suppressed when rmqctl runs under a name such as `rabbitmqctl`.
-   * Each line is escaped, so that a newline in an object's name cannot forge a line of output.
-   */
+  /** Writes to stderr, even in compatibility mode. Each line is escaped, so that a name cannot forge a line. */
   alert(...lines: string[]): void {
     this.#writeError(lines.map((line) => escapeLineForTerminal(this.redactor.text(line))).join('\n'))
   }
@@ -223,24 +185,19 @@ export class Io {
   }
 
   /**
-   * Writes a warning to stderr. If rmqctl runs under the name of one of RabbitMQ's CLI tools, it writes only to a
-   * terminal, because many scripts treat any text on stderr as an error or as part of the result.
+   * Writes a warning to stderr. In compatibility mode, it writes only to a terminal, because many scripts treat any
+   * text on stderr as an error or as part of the result.
    */
   warn(...lines: string[]): void {
     if (!this.options.isCompatibilityMode || this.stderr.isTTY) this.alert(...lines)
   }
 
-  /**
-   * Writes advice about a likely mistake to stderr, unless rmqctl runs under the name of one of RabbitMQ's CLI tools.
-   */
+  /** Writes advice about a likely mistake to stderr, except in compatibility mode. */
   hint(line: string): void {
     if (!this.options.isCompatibilityMode) this.alert(line)
   }
 
-  /**
-   * Writes a warning to stderr, unless the same text has already been written for `scope`. By default, that means once per
-   * rmqctl process. Pass a command's own `Io` to warn once per command, as for each line of a batch.
-   */
+  /** Writes a warning once per `scope`, by default the process. Pass a command's own `Io` to warn once per command. */
   warnOnce(message: string, scope: Io = this.root): void {
     if (!scope.#warnings.has(message)) this.warn(message)
     scope.#warnings.add(message)
@@ -267,10 +224,7 @@ export class Io {
     if (line !== undefined) this.logBanner(line)
   }
 
-  /**
-   * Runs `task` and, if it takes long, reports the text of `describe`. With `showsProgress`, the text is shown on the
-   * last line of the terminal. With `logsWaits`, it is written to stderr as ordinary lines, unless `kind` is `work`.
-   */
+  /** Runs `task` and, if it takes long, reports the text of `describe`, as `showsProgress` and `logsWaits` specify. */
   async withProgress<T>({kind, describe}: Activity, task: () => Promise<T>): Promise<T> {
     if (this.options.logsWaits && kind !== 'work') return this.#logWait(describe, task)
     if (!this.options.showsProgress) return task()
@@ -307,10 +261,7 @@ export class Io {
   }
 }
 
-/**
- * Returns a function that makes a heading bold if the stream supports colour, with the same escape sequences as
- * rabbitmqctl.
- */
+/** Returns a function that makes a heading bold if the stream has colour, with rabbitmqctl's escape sequences. */
 export const bold = (stream: Output) => (heading: string) =>
   stream.hasColor ? `\u001b[1m${heading}\u001b[0m` : heading
 

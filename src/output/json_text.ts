@@ -18,10 +18,7 @@ export function formatJson(term: Term, options: FormatOptions): string {
   return name === 'nil' ? 'null' : formatString(name, options)
 }
 
-/**
- * Returns the entries of a term that becomes a JSON object: a map, or a list of pairs whose keys are atoms or binaries.
- * Returns `undefined` for other terms.
- */
+/** Returns the entries of a term that becomes a JSON object, or `undefined` for other terms. */
 export function toObjectEntries(term: Term): [string, Term][] | undefined {
   const pairs = getPairs(term)
   if (!pairs || (pairs.length === 0 && !(term instanceof TermMap))) return undefined
@@ -35,10 +32,7 @@ const formatArray = (terms: readonly Term[], options: FormatOptions) =>
 export const formatJsonRow = (entries: Row, options: FormatOptions) =>
   `{${entries.map(([key, value]) => `${formatString(key, options)}:${formatJson(value, options)}`).join()}}`
 
-/**
- * Formats a JSON string. rabbitmqctl 3.10.8 and 4.0.5 reverse the digits when they escape a control character (`\u1000`
- * for U+0001). rmqctl does not.
- */
+/** Unlike rmqctl, rabbitmqctl 3.10.8 and 4.0.5 reverse the digits of a control character (`\u1000` for U+0001). */
 function formatString(content: string, {terminal}: FormatOptions): string {
   const quoted = JSON.stringify(content)
   return terminal ? escapeControlCharacters(quoted) : quoted

@@ -39,10 +39,9 @@ export function alignColumns(rows: CellGrid, options: LayoutOptions = {}): strin
 }
 
 /**
- * Truncates the cells of a column. Texts that would look alike keep the parts in which they differ, as far as they fit.
+ * Truncates the cells of a column. Texts that would look alike keep the parts in which they differ, if they fit.
  *
- * @param keepsEnd whether to cut out the middle of a text instead of its end, because names often differ only in their last
- *   characters
+ * @param keepsEnd whether to cut out the middle, because names often differ only in their last characters
  */
 export function truncateCells(texts: readonly string[], width: number, ellipsis: string, keepsEnd: boolean): string[] {
   const truncated = new Map<string, string>()
@@ -84,9 +83,8 @@ function truncateAround(characters: readonly string[], anchors: number[], width:
 }
 
 /**
- * Returns the indexes of the `count` characters to keep when a text is truncated. The selection starts at `anchors`,
- * the indexes that must stay visible, and grows in both directions. Leftwards, it stops at the start of the anchor's
- * word. An anchor on the text's last character has no such limit.
+ * Returns the indexes of the `count` characters to keep. The selection grows from `anchors` in both directions.
+ * Leftwards, it stops at the start of the anchor's word, unless the anchor is the last character.
  */
 function listNearestIndexes(characters: readonly string[], anchors: number[], count: number): number[] {
   const last = characters.length - 1

@@ -13,7 +13,6 @@ export interface Range {
 export interface Metric {
   label: string
   value: number | 'unknown'
-  /** The unit of the value: seconds or bytes. A count has no unit. */
   unit?: 's' | 'B' | undefined
   warning?: Range | undefined
   critical?: Range | undefined
@@ -26,10 +25,7 @@ export interface PluginResult {
   metrics?: readonly Metric[]
 }
 
-/**
- * The size in bytes at which the summary is truncated. NRPE 2 passes on only 1,024 bytes, and the performance data
- * comes last.
- */
+/** The limit in bytes for the summary. NRPE 2 passes on only 1,024 bytes, and the performance data comes last. */
 const maxMessageSize = 700
 
 /**

@@ -28,13 +28,12 @@ interface Result {
   markdown?: string
   object: Term
   rows: Row[]
-  /** Whether the caller has already redacted the secrets in this result, so that the printer does not redact it again. */
+  /** Whether the caller has already redacted the secrets in this result. */
   isRedacted?: boolean
 }
 
 /** Prints the results of a command to stdout as --formatter, -q and -s specify, with secrets redacted. */
 export class Printer {
-  /** The layout options for a list on a terminal. */
   readonly listOptions: Omit<AlignedListOptions, 'width' | 'isAscii'> = {
     columns: {},
     keyFields: [],
@@ -86,7 +85,6 @@ export class Printer {
     return this.formatterName === 'yaml' && !this.#io.options.isCompatibilityMode
   }
 
-  /** Whether -q or -s was given. */
   get isQuiet(): boolean {
     return this.#flags.quiet || this.#flags.silent
   }
@@ -126,11 +124,7 @@ export class Printer {
     this.#io.printRedacted(await this.format(isText ? this.#escapeProse(term) : term))
   }
 
-  /**
-   * Prints a result that is a single value.
-   *
-   * @param object the fields that the JSON and YAML formatters print instead of `message`
-   */
+  /** Prints a result that is a single value. JSON and YAML print `object` instead of `message`. */
   printMessage(message: Term, object: Record<string, Term> = {result: 'ok', value: message}): Promise<void> {
     return this.printValue(this.isObjectFormat ? termMap(object) : message)
   }
@@ -144,42 +138,28 @@ export class Printer {
     return this.printRedactedRows(this.#io.redactor.rows(rows), part)
   }
 
-  /** Prints rows whose values are already redacted, in the chosen format. */
   async printRedactedRows(rows: Iterable<Row>, part?: ListPart): Promise<void> {
     this.#io.printRedacted((await loadFormatter(this.formatterName)).formatRows(rows, {...this.formatOptions, ...part}))
   }
 
-  /**
-   * Whether the formatter is `erlang` or `string`. rabbitmqctl groups the rows of some lists, such as consumers by queue,
-   * and only these two formatters show the groups.
-   */
+  /** rabbitmqctl groups the rows of some lists, such as consumers by queue. Only two formatters show the groups. */
   get showsGroups(): boolean {
     return this.formatterName === 'erlang' || this.formatterName === 'string'
   }
 
-  /**
-   * Prints a list that rabbitmqctl streams in groups of rows, with one Erlang term per group. The `erlang` formatter wraps
-   * the terms in one list; the others print them one after another.
-   */
+  /** Prints a list that rabbitmqctl streams in groups of rows, with one term per group. */
   async printGroups(terms: readonly Term[]): Promise<void> {
     if (this.formatterName === 'erlang') await this.printValue(terms)
     else for (const term of terms) await this.printValue(term)
   }
 
-  /**
-   * Creates the error that reports a failure in the chosen output format.
-   *
-   * @param object the fields that the JSON and YAML formatters print instead of `message`
-   */
+  /** Creates the error that reports a failure in the chosen format. JSON and YAML print `object`, not `message`. */
   async createError(message: string, object: Record<string, Term>, exit: ExitName): Promise<ToolError> {
     if (!this.isObjectFormat) return ToolError.block(message, exit)
     return ToolError.bare((await this.format(termMap(object))).trimEnd(), exit)
   }
 
-  /**
-   * Prints a short table, such as that of `quorum_status`. Unlike `printRows`, it gives the `erlang` and `string`
-   * formatters the column names as strings instead of atoms.
-   */
+  /** Prints a short table, as of `quorum_status`. For `erlang` and `string`, column names are strings, not atoms. */
   async printSummary(rows: Row[]): Promise<void> {
     const toPairs = (row: Row): Term => row.map((pair) => new Tuple(pair))
     if (this.showsGroups) await this.printGroups(rows.map(toPairs))
@@ -227,20 +207,12 @@ export class Printer {
     if (text !== '') await this.printValue(text)
   }
 
-  /**
-   * Writes a `Note: …` line to stderr for each remark about a change, unless -q or -s was given.
-   *
-   * @param notes the remarks, each without its full stop
-   */
+  /** Writes a `Note: …` line to stderr for each remark, unless `isQuiet`. Pass the remarks without full stops. */
   printNotes(notes: readonly string[]): void {
     if (!this.isQuiet) for (const note of notes) this.#io.warn(`Note: ${note}.`)
   }
 
-  /**
-   * Reports that --if-exists or --if-not-exists has skipped the change.
-   *
-   * @param reason why it was skipped, without a full stop
-   */
+  /** Reports that --if-exists or --if-not-exists has skipped the change. `reason` has no full stop. */
   async printSkipped(reason: string): Promise<void> {
     if (this.isObjectFormat) await this.printValue(termMap({result: 'ok', skipped: reason}))
     else if (this.showsBanner) this.#io.log(`Skipped: ${reason}.`)

@@ -11,18 +11,13 @@ const refreshMs = 200
 
 /** An operation, such as a request or a wait, that the progress line shows if it takes long. */
 export interface Activity {
-  /**
-   * Whether rmqctl is working, waiting for a condition, or waiting for an HTTP response. If stderr is not a terminal, only
-   * `wait` and `response` are reported.
-   */
+  /** Whether rmqctl is working, waiting for a condition, or waiting for a response. Only a terminal shows `work`. */
   kind: 'work' | 'wait' | 'response'
   /** Describes the progress, or what is being waited for. An empty string is not shown. */
   describe: () => string
 }
 
-/**
- * Shows long-running activities on the last line of the terminal. The line is cleared before other output and on exit.
- */
+/** Shows long activities on the last line of the terminal. The line is cleared before other output and on exit. */
 export class ProgressLine {
   /** The running activities with their start times, oldest first. */
   readonly #activities = new Map<Activity, number>()
@@ -30,10 +25,7 @@ export class ProgressLine {
   #isVisible = false
   /** Whether the last output to the terminal, such as a prompt, did not end with a newline. */
   #isLineOpen = false
-  /**
-   * Whether output has been piped to another program. The progress line is then hidden, because that program may write to
-   * the same terminal at any time.
-   */
+  /** Once output is piped, the line is hidden, because the other program may write to the terminal at any time. */
   #isPiped = false
   readonly #stream: {readonly columns?: number | undefined; write(text: string): unknown}
 
@@ -93,10 +85,7 @@ export class ProgressLine {
     this.#stream.write('\r\u001b[K')
   }
 
-  /**
-   * Returns the progress text of the oldest `Activity` of `activityKind` that has run for its `delayMs`. Activities nest, so
-   * taking the oldest shows the progress of a batch instead of that of its current command.
-   */
+  /** Activities nest, so the oldest shows the progress of a batch instead of that of its current command. */
   #describeOldest(activityKind: Activity['kind']): string | undefined {
     for (const [{kind, describe}, startedAt] of this.#activities) {
       const elapsedMs = clock.now() - startedAt

@@ -18,12 +18,7 @@ export async function readPassword(context: Context, prompt: string, isQuiet: bo
   return password
 }
 
-/**
- * Reads one secret per prompt from stdin: a line of a pipe, or a line typed at a terminal without echo. Each line is
- * trimmed.
- *
- * @returns `undefined` if stdin ends before the last secret
- */
+/** Reads one secret per prompt, as `readPassword` does. Returns `undefined` if stdin ends before the last one. */
 export async function readSecrets(
   context: Context,
   prompts: readonly string[],
@@ -48,10 +43,7 @@ export async function readSecrets(
 /** Whether a string is valid Base64, as a password hash is. */
 export const isBase64 = (text: string) => /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/.test(text)
 
-/**
- * Prompts at a terminal without echo. The prompt goes to stderr, since stdout is for results. Ctrl-C terminates the
- * process.
- */
+/** Prompts at a terminal without echo, on stderr, since stdout is for results. Ctrl-C terminates the process. */
 export function promptForSecret({io, shutdown}: Context, prompt: string): Promise<string | undefined> {
   const nullStream = new Writable({write: (_chunk, _encoding, done) => done()})
   // This turns echo off, so it must precede the prompt.

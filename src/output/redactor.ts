@@ -1,15 +1,12 @@
 import {type Row, type Term, TermMap, Tuple} from '../lib/erlang/term.js'
 import {escapePattern} from '../lib/text.js'
 
-/**
- * The length of the shortest secret that is redacted. Shorter strings occur inside many others, and are too weak to
- * count as secrets.
- */
+/** Shorter strings are not redacted: they occur inside many others, and are too weak to count as secrets. */
 export const minSecretLength = 4
 
 /**
- * The output fields whose values are rmqctl's own keywords, such as `"action": "create"`. Scripts depend on them and they
- * never contain user input, so they are not redacted even if a password happens to equal the keyword.
+ * The fields whose values are rmqctl's own keywords, such as `"action": "create"`. Scripts depend on them and they
+ * never contain user input, so they are not redacted.
  */
 const keywordFields: ReadonlySet<Term> = new Set(['action', 'kind', 'needs', 'result', 'category', 'status'])
 
@@ -22,17 +19,12 @@ export class Redactor {
   readonly #secrets = new Map<string, {text: string; placeholder: string}[]>()
   readonly #parent: Redactor | undefined
 
-  /**
-   * @param parent the redactor of the enclosing command, such as `batch`. Each secret is registered there too, since the
-   *   enclosing command prints the errors of the nested one.
-   */
+  /** @param parent the enclosing command's redactor. It gets each secret too, since that command prints the errors. */
   constructor(parent?: Redactor) {
     this.#parent = parent
   }
 
-  /**
-   * Registers a secret, in each form that `listEncodings` returns. Secrets shorter than four characters are ignored.
-   */
+  /** Registers a secret in each of its encodings, unless it is shorter than `minSecretLength`. */
   add(secret: string, placeholder = '****'): void {
     if (secret.length < minSecretLength) return
     this.#parent?.add(secret, placeholder)
@@ -65,10 +57,7 @@ export class Redactor {
     return parts.join('') + output.slice(end)
   }
 
-  /**
-   * Redacts the strings in a term before it is serialised. Map keys are unchanged, as are the values of `keywordFields`
-   * outside `userDataFields`.
-   */
+  /** Redacts the strings in a term before it is serialised, except for map keys and `keywordFields`. */
   term(term: Term): Term {
     return this.#secrets.size === 0 ? term : this.#redactTerm(term, false)
   }
@@ -80,10 +69,7 @@ export class Redactor {
     return Array.isArray(term) ? term.map((item) => this.#redactTerm(item, isUserData)) : term
   }
 
-  /**
-   * Redacts the cells of rows before they are serialised. Column names are unchanged, as are the values of
-   * `keywordFields` outside `userDataFields`.
-   */
+  /** Redacts the cells of rows before they are serialised, except for column names and `keywordFields`. */
   rows(rows: Iterable<Row>): Iterable<Row> {
     return this.#secrets.size === 0 ? rows : Array.from(rows, (row) => row.map((cell) => this.#redactField(cell)))
   }
@@ -93,10 +79,7 @@ export class Redactor {
     return [key, this.#redactTerm(value, isUserData || userDataFields.has(key))]
   }
 
-  /**
-   * Whether the output contains a secret, even in a form that `Redactor.text` would not redact: wrapped across lines,
-   * or as a list of byte values.
-   */
+  /** Whether the output contains a secret, even one that `text` misses: wrapped across lines, or as byte values. */
   isQuotedIn(output: string): boolean {
     const outputAlphanumerics = keepAlphanumerics(output)
     const codes = output.replaceAll(/\D+/g, ',')

@@ -26,21 +26,14 @@ export class Shutdown {
     this.signal = this.#termination.signal
   }
 
-  /**
-   * Registers a shutdown hook, which runs before the process terminates early. If it returns a promise, the process
-   * waits for it.
-   *
-   * @returns a function that removes the hook
-   */
+  /** Registers a hook that runs, and is awaited, before an early termination. Returns a function that removes it. */
   addHook(hook: ShutdownHook): () => void {
     return this.#termination.add({hook})
   }
 
   /**
-   * Registers a function that releases a resource, such as an SSH tunnel, when the command has ended. It does not run when a
-   * signal terminates rmqctl, because the functions registered with `addHook` run then and may still need the resource.
-   *
-   * @returns a function that unregisters `cleanup`
+   * Registers a function that releases a resource, such as a tunnel, when the command ends, and returns one that
+   * unregisters it. It does not run after a terminating signal, because the hooks may still need the resource.
    */
   addCleanup(cleanup: ShutdownHook): () => void {
     const removeFromParent = this.#parent?.addCleanup(cleanup)
@@ -123,8 +116,8 @@ export class Shutdown {
   }
 
   /**
-   * Writes a whole chunk to stdout when that is redirected to a file. Node.js itself would report success after a partial
-   * write, as on a full disk. An error starts the shutdown, and `done` is never called, so nothing more is written.
+   * Node.js would report success after a partial write to a file, as on a full disk. After an error, `done` is never
+   * called, so that nothing more is written.
    */
   readonly #writeFully: NodeJS.WriteStream['_write'] = (chunk, _encoding, done) => {
     try {

@@ -1,6 +1,5 @@
 import {wrapText} from './width.js'
 
-/** Matches control characters and bidirectional control characters. */
 const unsafeCharacters = /[\p{Cc}\p{Bidi_Control}]/gu
 
 /**
@@ -9,10 +8,7 @@ const unsafeCharacters = /[\p{Cc}\p{Bidi_Control}]/gu
  */
 const logMarkupPattern = /[\u2028\u2029]|(?<=#)#(?=(?:vso)?\[)/gi
 
-/**
- * Escapes all control characters, for example as `\u{1b}`, so that the text stays on one line. Also escapes the commands
- * of CI logs, such as a leading `::`.
- */
+/** Escapes all control characters, for example as `\u{1b}`, and the commands of CI logs, such as a leading `::`. */
 export const escapeLineForTerminal = (text: string) =>
   text
     .replace(unsafeCharacters, escapeCharacter)
@@ -32,12 +28,7 @@ export const escapeStyledForTerminal = (text: string) =>
     return isStyleSequence || '\n\t'.includes(character) ? character : escapeCharacter(character)
   })
 
-/**
- * Joins the lines of a message that rmqctl has worded. Control characters are escaped even if the output is piped, so that a
- * newline in a queue name, for example, cannot forge a line of output.
- *
- * @param hasColor whether to preserve the styles that rmqctl uses
- */
+/** Joins lines of prose, and escapes them even for a pipe, so that a newline in a name cannot forge a line. */
 export function joinLines(lines: readonly string[], hasColor = false): string {
   const escapeStyled = (line: string) =>
     line
@@ -54,10 +45,7 @@ export function joinLines(lines: readonly string[], hasColor = false): string {
 /** Wraps one line of prose. It is escaped first, because that changes its width. */
 export const wrapLine = (line: string, width: number): string[] => wrapText(escapeLineForTerminal(line), width)
 
-/**
- * Escapes control characters other than newlines, and the matches of `logMarkupPattern`, as `\uXXXX`, which JSON and
- * YAML parsers decode in double-quoted strings.
- */
+/** Escapes control characters except newlines, and log markup, as `\uXXXX`, which JSON and YAML parsers decode. */
 export const escapeControlCharacters = (text: string) =>
   replaceExcept('\n', text, escapeAsJson).replace(logMarkupPattern, escapeAsJson)
 

@@ -97,9 +97,8 @@ function runHooks(hooks: readonly ShutdownHook[], next: () => void): void {
 }
 
 /**
- * Sends a signal to this process. On Windows, `process.kill` would throw, or exit with 1 and skip the shutdown hooks. So on
- * Windows this function calls the signal's listeners directly. If there are none, it exits with 128 plus the signal's
- * number, as a POSIX shell would report.
+ * Sends a signal to this process. On Windows, `process.kill` would throw, or exit with 1 and skip the shutdown hooks.
+ * So there it calls the listeners directly or, without any, exits with the code that a POSIX shell would report.
  */
 export function raiseSignal(name: NodeJS.Signals): void {
   if (process.platform !== 'win32') process.kill(process.pid, name)

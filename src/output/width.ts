@@ -46,7 +46,6 @@ function findBreak(characters: readonly string[], fittingCount: number, keepsWor
 export const splitGraphemes = (text: string): string[] =>
   isAscii(text) ? text.split('') : Array.from(new Intl.Segmenter().segment(text), ({segment}) => segment)
 
-/** Returns the leading characters that fit the width. */
 function takeFitting(characters: readonly string[], width: number): string[] {
   let remainingWidth = width
   const end = characters.findIndex((character) => {

@@ -43,7 +43,6 @@ function formatEmptyList({list, terminal}: FormatOptions): string {
   return `${terminal ? escapeLineForTerminal(text) : text}\n`
 }
 
-/** Formats columns as a table, with two spaces between them and none at the end of a line. */
 function formatTable(columns: DisplayColumn[], widths: number[], rowCount: number, options: FormatOptions): string {
   const {color, list} = options
   const ellipsis = list?.isAscii ? '~' : '…'
@@ -64,7 +63,6 @@ function formatTable(columns: DisplayColumn[], widths: number[], rowCount: numbe
 
 const minWrapWidth = 20
 
-/** Formats each row as `name: value` lines. Empty values are omitted unless the user selected the columns. */
 function formatBlocks(columns: DisplayColumn[], rowCount: number, {headers, color, list}: FormatOptions): string {
   const indent = headers ? Math.max(...columns.map(({heading}) => measureWidth(heading))) + 2 : 0
   const wrapWidth = Math.max(minWrapWidth, (list?.width ?? 0) - indent)

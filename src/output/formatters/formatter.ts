@@ -19,7 +19,6 @@ export interface FormatOptions extends ListPart {
   color: boolean
   /** Whether JSON and YAML print a missing value as `null`, instead of rabbitmqctl's `""`. */
   isPlain?: boolean
-  /** The layout options of the `aligned` formatter. */
   list?: AlignedListOptions | undefined
 }
 
@@ -27,14 +26,10 @@ export interface FormatOptions extends ListPart {
 export interface AlignedListOptions {
   /** The width of the terminal, if it reports one. */
   width: number | undefined
-  /** Whether the terminal supports only ASCII. */
   isAscii: boolean
   /** The column definitions, for their display formats. A column without a definition is printed unchanged. */
   columns: Columns<never>
-  /**
-   * The API fields that identify a row, such as `name`. On a narrow terminal, the columns built from them are truncated
-   * last.
-   */
+  /** The API fields that identify a row, such as `name`. Their columns are truncated last. */
   keyFields: readonly string[]
   /** Whether the user selected the columns, in which case none is omitted. */
   hasExplicitColumns: boolean
@@ -46,14 +41,8 @@ export interface AlignedListOptions {
 
 /** An output format of --formatter. Both functions return the complete text for stdout, including newlines. */
 export interface Formatter {
-  /**
-   * Formats a result that is a single value, such as a sentence or an Erlang term. It is also used for an empty list that
-   * rabbitmqctl would return as one value instead of streaming it.
-   */
+  /** Formats a single value, or an empty list that rabbitmqctl would return as one value instead of streaming it. */
   formatValue(term: Term, options: FormatOptions): string
-  /**
-   * Formats the rows of a list, which may be empty, as rabbitmqctl formats a streamed result. The rows may be generated
-   * lazily to save memory.
-   */
+  /** Formats rows as rabbitmqctl formats a streamed result. There may be none, and they may be generated lazily. */
   formatRows(rows: Iterable<Row>, options: FormatOptions): string
 }

@@ -2,10 +2,7 @@ import {type Row, type Term, TermMap} from '../../lib/erlang/term.js'
 import {formatJson, formatJsonRow} from '../json_text.js'
 import type {FormatOptions} from './formatter.js'
 
-/**
- * Formats one result as JSON. A string becomes an object with a `message` field. As in rabbitmqctl, an empty top-level
- * map becomes an empty array.
- */
+/** Formats one result as JSON. As in rabbitmqctl, an empty top-level map becomes an empty array. */
 export function formatValue(term: Term, options: FormatOptions): string {
   if (typeof term === 'string') return `${formatJsonRow([['message', term]], options)}\n`
   return term instanceof TermMap && term.entries.length === 0 ? '[]\n' : `${formatJson(term, options)}\n`

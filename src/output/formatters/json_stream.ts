@@ -3,10 +3,7 @@ import {formatJsonRow} from '../json_text.js'
 import type {FormatOptions} from './formatter.js'
 import {formatValue as formatJsonValue} from './json.js'
 
-/**
- * Formats one result as a line of JSON. An empty string gives an empty line. rabbitmqctl fails for any other string, whereas
- * rmqctl prints it as JSON.
- */
+/** Formats one result as a line of JSON. Unlike rmqctl, rabbitmqctl fails for a string that is not empty. */
 export const formatValue = (term: Term, options: FormatOptions) => (term === '' ? '\n' : formatJsonValue(term, options))
 
 /** Formats each row as a JSON object, followed by an empty line as in rabbitmqctl. */

@@ -3,9 +3,7 @@ import {maxOf} from '../../lib/numbers.js'
 import {formatCell} from '../cell.js'
 import {escapeLineForTerminal} from '../terminal.js'
 
-/**
- * Formats a map or a list of pairs as a one-row table, multiline text as a code block, and other terms as a paragraph.
- */
+/** Formats a map or pairs as a one-row table, multiline text as a code block, and other terms as a paragraph. */
 export function formatValue(term: Term): string {
   const pairs = getPairs(term)
   if (pairs && pairs.length > 0) return formatRows([pairs.map(([key, item]) => [formatCell(key), item])])
@@ -29,10 +27,7 @@ export function formatRows(rows: Iterable<Row>): string {
 /** Escapes the characters that Markdown or HTML would interpret. */
 export const escapeMarkdown = (text: string) => escapeLineForTerminal(text.replace(/[\\`*_~[\]<>|&#]/g, '\\$&'))
 
-/**
- * Formats a fenced code block. The fence is longer than any run of backticks in the text, which therefore cannot close
- * it.
- */
+/** Formats a code block whose fence is longer than any run of backticks, so that the text cannot close it. */
 export function formatCodeBlock(language: string, lines: readonly string[]): string {
   const backtickRuns = lines.flatMap((line) => (line.match(/`+/g) ?? []).map(({length}) => length))
   const fence = '`'.repeat(Math.max(2, maxOf(backtickRuns)) + 1)

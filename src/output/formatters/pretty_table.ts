@@ -23,10 +23,7 @@ export function formatRows(source: Iterable<Row>, options: FormatOptions): strin
 
 const formatHeading = (text: string, {color}: FormatOptions) => (color ? applyStyle('bold', text) : text)
 
-/**
- * Formats a term for a cell of a bordered table. rabbitmqctl prints the elements of a list without separators; rmqctl
- * adds commas.
- */
+/** rabbitmqctl prints the elements of a list without separators; rmqctl adds commas. */
 function formatBoxCell(term: Term): string {
   if (typeof term === 'string') return term
   if (isFloat(term)) return (term instanceof Float ? term.value : term).toFixed(6)

@@ -29,7 +29,6 @@ const formatLine = (cells: readonly string[]) => `${cells.join('\t')}\n`
 
 const escapeCell = (text: string, {terminal}: FormatOptions) => (terminal ? escapeLineForTerminal(text) : text)
 
-/** Creates a function that pads a cell to the length of its column name, counted in grapheme clusters. */
 function createPadder(): (text: string, column: string) => string {
   const graphemes = new Intl.Segmenter('en', {granularity: 'grapheme'})
   const countGraphemes = (text: string, max = Number.POSITIVE_INFINITY) => {

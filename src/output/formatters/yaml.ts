@@ -24,10 +24,7 @@ function toNode(term: Term, options: FormatOptions): Node {
   return name === 'nil' ? new Scalar(null) : toStringNode(name ?? String(term))
 }
 
-/**
- * Converts an Erlang tuple to a YAML sequence. If the tuple holds an AMQP array, each `{Type, Value}` element becomes a
- * sequence too. A map by type, as the JSON formatter prints, could have duplicate keys, which YAML forbids.
- */
+/** An AMQP array stays a sequence. A map by type, as in JSON, could have duplicate keys, which YAML forbids. */
 function toTupleNode(elements: readonly Term[], options: FormatOptions): Node {
   const nodes = (terms: readonly Term[]) => terms.map((term) => toNode(term, options))
   const last = elements.at(-1)
@@ -48,7 +45,7 @@ function toSequenceNode(nodes: Node[]): Node {
   return result
 }
 
-/** Converts a string to a scalar. YAML allows control characters only as escapes in double-quoted strings. */
+/** YAML allows control characters only as escapes in double-quoted strings. */
 function toStringNode(content: string): Node {
   const isUnsafe = escapeControlCharacters(content) !== content
   return Object.assign(new Scalar(content), isUnsafe ? {type: Scalar.QUOTE_DOUBLE} : {})

@@ -31,10 +31,7 @@ export class Frame {
     return updates.join('')
   }
 
-  /**
-   * Returns the output that clears the screen. Needed after a resize, or after another program has written to the
-   * terminal.
-   */
+  /** Returns the output that clears the screen, as is needed after a resize or another program's output. */
   clear(): string {
     this.#rows = []
     return '\u001b[2J'

@@ -17,11 +17,7 @@ interface Key {
 
 /** Receives the events of a terminal. */
 export interface ScreenListener {
-  /**
-   * Called when the user presses a key without Ctrl.
-   *
-   * @param key a character, or a name such as `up`, `return` and `escape`
-   */
+  /** Called for a key without Ctrl, with a character or a name such as `up`, `return` and `escape`. */
   onKey(key: string): void
   /** Called after a resize or another program's output, and when the process resumes after Ctrl-Z. */
   redraw(): void

@@ -41,10 +41,6 @@ export async function watch(
   }
 }
 
-/**
- * Returns the message of a ToolError, for --watch to show before it continues. Rethrows a refused login, any error of the
- * first refresh, and anything that is not a ToolError.
- */
 function tolerateError(error: unknown, isFirstRun: boolean): string {
   if (isFirstRun || error instanceof LoginRefused || !(error instanceof ToolError)) throw error
   return error.message
@@ -65,11 +61,7 @@ class LiveRegion implements LiveView {
     this.#io = io
   }
 
-  /**
-   * Redraws the region with the output of the latest refresh of --watch, and highlights what has changed.
-   *
-   * @param errorMessage '' if the refresh has succeeded. Otherwise it is shown below the previous output.
-   */
+  /** Redraws the region, and highlights changes. Unless `errorMessage` is '', it follows the previous output. */
   update(text: string, errorMessage: string): void {
     const {rows} = getScreenSize(this.#io.stdout)
     const outputLines = errorMessage === '' ? text.trimEnd().split('\n') : this.#previousLines
@@ -87,10 +79,7 @@ class LiveRegion implements LiveView {
     this.#previousLines = outputLines
   }
 
-  /**
-   * Erases the region while a task runs another program, which may write any number of lines, and then redraws the
-   * region.
-   */
+  /** Erases the region while the task runs, because another program may write any number of lines. */
   shareTerminal<T>(task: () => Promise<T>): Promise<T> {
     const lines = this.#visibleLines
     this.#draw([])
