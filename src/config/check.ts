@@ -41,10 +41,7 @@ export interface ConfigFinding {
   status: 'ok' | 'warning' | 'failed'
   /** A sentence that describes the problem, or '' if `status` is `ok`. */
   message: string
-  /**
-   * Whether the value is known to be invalid on every machine. True for a value of the wrong type; false for a missing
-   * file.
-   */
+  /** Whether the value is invalid on every machine, as one of the wrong type is and a missing file is not. */
   isMalformed?: boolean
   /** Whether settings exclude each other, such as `password` and `token`. The message names their keys. */
   isContradiction?: boolean
@@ -70,17 +67,13 @@ export async function checkProfiles(context: Context, profiles: Profiles): Promi
   return [...findings, ...checkCurrentProfile(profiles)]
 }
 
-/** Checks that the profile selected with `config use` still exists. */
 function checkCurrentProfile({current: profile, tables}: Profiles): ConfigFinding[] {
   if (profile === undefined || tables.has(profile)) return []
   const message = 'There is no such profile: choose one with config use.'
   return [{profile, setting: currentProfileKey, status: 'failed', message}]
 }
 
-/**
- * Validates a profile. Returns one `ConfigFinding` for each of its settings, and at most one more for the profile as a
- * whole, for example if its settings contradict each other.
- */
+/** Returns a finding for each setting, and at most one more for the profile as a whole. */
 export async function checkProfile(
   context: Context,
   table: TomlTable,
@@ -103,7 +96,6 @@ export async function checkProfile(
   return warning ? [...findings, {profile, status: 'warning', message: warning}] : findings
 }
 
-/** Checks the value of one setting, regardless of the other settings of its profile. */
 async function checkSetting(
   context: Context,
   {profile, setting, file}: {profile: string; setting: string; file: string},
@@ -120,10 +112,6 @@ async function checkSetting(
   return {profile, setting, status: warning ? 'warning' : 'ok', message: warning ?? ''}
 }
 
-/**
- * Returns a warning if a profile does not determine its broker: it has credentials but no address, or it sets
- * `kubernetes` but lacks `kube_context` or `kube_cluster`.
- */
 function findImplicitTargetWarning(layer: SettingsLayer, profile: string): string | undefined {
   const {values} = layer
   if (!hasAddress(layer) && credentialKeys.some((key) => values[key] !== undefined))
@@ -165,10 +153,7 @@ type SettingCheck = (layer: SettingsLayer, context: Context) => unknown
 const checkCredentials: SettingCheck = (layer, context) =>
   new CredentialResolver(context).select([layer], defaultUrlSource)
 
-/**
- * The checks for invalid values, by setting. Each check throws a ToolError that describes the problem. Its result is
- * ignored.
- */
+/** The checks for invalid values. Each throws a ToolError that describes the problem. */
 const errorChecks: {[K in SettingKey]?: SettingCheck} = {
   url: (layer) => layer.values.url?.map((url) => parseUrl(url, layer)),
   kubernetes: (layer) => findKubernetesTarget([layer]),
@@ -194,7 +179,6 @@ const errorChecks: {[K in SettingKey]?: SettingCheck} = {
   },
 }
 
-/** The checks for values that are valid but insecure, by setting. Each returns a warning, or `undefined`. */
 const warningChecks: {[K in SettingKey]?: (layer: SettingsLayer) => string | undefined} = {
   insecure: ({values}) => (values.insecure ? 'Certificate verification is disabled: use cacert instead.' : undefined),
   url: (layer) => {
@@ -254,7 +238,6 @@ function hasSecret(profile: TomlTable): boolean {
   return secretKeys.some((key) => key in profile) || urls.some((url) => extractUserinfo(url).password !== '')
 }
 
-/** Calls `check`, and returns the message of the ToolError that it throws, or '' if it throws nothing. */
 async function findProblem(check: () => unknown): Promise<string> {
   try {
     await check()

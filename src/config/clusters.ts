@@ -5,10 +5,7 @@ import {resolveSettings, type Settings} from './resolve.js'
 import {readLayers} from './sources.js'
 import {hasAddress, isAddressKey} from './target.js'
 
-/**
- * The RMQCTL_* variables that still apply when a command addresses several clusters, because they specify neither an address
- * nor credentials.
- */
+/** These still apply to a command for several clusters, because they specify neither an address nor credentials. */
 const clusterIndependentVariables = new Set([
   'RMQCTL_CONFIG',
   'RMQCTL_ENDPOINT_ORDER',
@@ -21,10 +18,7 @@ const clusterIndependentVariables = new Set([
   'RMQCTL_VHOST',
 ])
 
-/**
- * Returns a context without the RMQCTL_* and RABBITMQ_* variables, which may specify an address or credentials. Those
- * in `clusterIndependentVariables` are kept.
- */
+/** Returns a context without the RMQCTL_* and RABBITMQ_* variables that may specify an address or credentials. */
 export function omitClusterVariables(context: Context): Context {
   const isClusterSpecific = (variable: string) =>
     /^RMQCTL_|^RABBITMQ_/.test(variable) && !clusterIndependentVariables.has(variable)
@@ -57,7 +51,6 @@ export async function resolveCluster(name: string, flags: ConnectionFlags, conte
   return resolveSettings(clusterFlags, isolated)
 }
 
-/** The options that cannot be used with --to, because they are for one cluster, such as --url or --cacert. */
 const clusterSpecificFlags = settingKeys
   .filter((key) => isAddressKey(key) || ['credentials', 'trust'].includes(settingSpecs[key].scope))
   .map((key) => key.replaceAll('_', '-') as keyof ConnectionFlags)
@@ -65,8 +58,7 @@ const clusterSpecificFlags = settingKeys
 /**
  * Resolves the settings of the cluster that `--to` names by its profile or URL.
  *
- * @throws UsageError (64) for an address or credentials option, such as --username: the clusters of --from and --to take
- *   those only from their own profile or URL
+ * @throws UsageError (64) for an address or credentials option, such as --username
  */
 export function resolveDestination(name: string, flags: ConnectionFlags, context: Context): Promise<Settings> {
   const unused = clusterSpecificFlags.find((flag) => flags[flag] !== undefined)

@@ -14,20 +14,13 @@ export function connect(io: Io, settings: Settings, limits?: Partial<ConnectionL
   return HttpClient.connect({...settings, hooks: createHooks(io, settings)}, limits, preventLockout)
 }
 
-/**
- * Rejects a request that would lock out rmqctl's own user as the last administrator, unless `allow_lockout` is set. It
- * inspects writes to `/api/users/{name}` and cluster-wide imports of definitions. Its code is loaded on demand, because
- * it needs `node:crypto`.
- */
+/** Keeps rmqctl's own user from being locked out as the last administrator. It loads `node:crypto` on demand. */
 const preventLockout: ChangeCheck = async (client, request) =>
   /^\/(users\/[^/]+|definitions|all-configuration)$/.test(request.path)
     ? (await import('../client/api/users/lockout.js')).checkRequest(client, request)
     : undefined
 
-/**
- * Creates the hooks that print an API client's progress, HTTP traces and warnings. In a dry run, they also throw DryRunEnd
- * before the first write.
- */
+/** Creates hooks that print progress, traces and warnings. In a dry run, they throw DryRunEnd before a write. */
 export const createHooks = (io: Io, {traceHttp, isDryRun}: Settings): ClientHooks => ({
   onRequest: (describe, send) => io.withProgress({kind: 'response', describe}, send),
   onWait: (describe, wait) => io.withProgress({kind: 'wait', describe}, wait),

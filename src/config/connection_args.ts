@@ -1,9 +1,5 @@
 import {stripUserinfo} from '../lib/redact.js'
 
-/**
- * The connection flags that rmqctl repeats in the commands it suggests. Those for passwords, tokens and headers are left
- * out.
- */
 const names = [
   'config',
   'profile',
@@ -31,10 +27,7 @@ export const toConnectionArgs = (options: ReadonlyMap<string, unknown>): string[
     return [values].flat().flatMap((value) => [`--${name}`, omitSecrets(name, String(value))])
   })
 
-/**
- * Removes the credentials from the value of a connection flag: the userinfo of a URL (for --url and --proxy, even without a
- * scheme), and a password in --ssh. Other values with an `@`, such as `--username me@example.com`, are unchanged.
- */
+/** The URL of --url or --proxy may lack a scheme. Other values, such as a username, may contain an `@`. */
 function omitSecrets(name: string, value: string): string {
   if (name === 'ssh') return value.replace(/:.*@/s, '@')
   return name === 'url' || name === 'proxy' || value.includes('://') ? stripUserinfo(value) : value

@@ -10,10 +10,7 @@ import {findKubernetesTarget, type UrlSource} from './target.js'
 type Username = {value: string; source?: string}
 
 interface Secret {
-  /**
-   * The type of credential. `kubernetes` means that the password is read from a Kubernetes Secret. So is the username,
-   * unless one is set.
-   */
+  /** With `kubernetes`, the password is read from a Kubernetes Secret. So is the username, unless one is set. */
   kind: 'password' | 'token' | 'kubernetes'
   source: string
   createLogin: (username: Username) => Login | Promise<Login>
@@ -45,12 +42,9 @@ export class CredentialResolver {
   }
 
   /**
-   * Resolves the credentials for a URL.
+   * Resolves the credentials for a URL. If necessary, the Login runs a secret command or prompts on first use.
    *
-   * @param layers the sources of settings in order of precedence, from `readLayers`
-   * @returns a Login that runs `password_command` or `token_command`, or prompts, on first use if necessary
-   * @throws ConfigError (78) if the user has no password and cannot be prompted, a file is unreadable, or such a command
-   *   uses shell syntax or is in a config file that other users can modify
+   * @throws ConfigError (78) if the user has no password and cannot be prompted, and as `select` does
    */
   async resolve(layers: readonly SettingsLayer[], urlSource: UrlSource): Promise<Login> {
     const {url, username, password} = urlSource.address
@@ -69,9 +63,8 @@ export class CredentialResolver {
   }
 
   /**
-   * Selects a username and a matching secret from the layers of settings (flags, variables and profiles). A layer's password
-   * is skipped if that layer sets a different username. A token is skipped if a layer with higher precedence sets a
-   * username. With --kubernetes, the default credentials are those in the cluster's Secret instead of `guest`.
+   * Selects a username and a matching secret. A layer's password is skipped if that layer sets a different username,
+   * and a token if a higher layer sets a username. With --kubernetes, the cluster's Secret replaces `guest`.
    *
    * @throws ConfigError (78) if the username contains a colon, a file is unreadable, or `password_command` or
    *   `token_command` uses shell syntax or is in a config file that other users can modify
@@ -146,16 +139,10 @@ export class CredentialResolver {
   }
 }
 
-/** The settings that supply a password. One source, such as a profile, can have only one password or token setting. */
 const passwordKeys: readonly SettingKey[] = ['password', 'password_file', 'password_command', 'kube_secret']
 export const tokenKeys: readonly SettingKey[] = ['token', 'token_command', 'oauth_issuer']
 export const loginKeys: readonly SettingKey[] = [...passwordKeys, ...tokenKeys]
 
-/**
- * Returns which of the given password or token settings a layer (the flags, the variables or a profile) has, if any.
- *
- * @throws UsageError (64) or ConfigError (78) if the layer has several
- */
 function findLoginKey(layer: SettingsLayer, keys: readonly SettingKey[]): SettingKey | undefined {
   const presentKeys = keys.filter((key) => layer.values[key] !== undefined)
   if (presentKeys.length > 1)

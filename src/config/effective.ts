@@ -15,7 +15,6 @@ import {findProxy} from './proxies.js'
 import * as sources from './sources.js'
 import {findUrls, type UrlSource} from './target.js'
 
-/** The effective value of a setting, and where it comes from. */
 export interface EffectiveSetting {
   setting: string
   /** The value as text, or `****` for a secret. */
@@ -87,7 +86,6 @@ function describeSetting(setting: SettingKey, resolved: ResolvedValue | undefine
   return {setting, value: redactSecrets(`${resolved.value}`, setting), origin: resolved.source ?? builtIn}
 }
 
-/** Lists the effective settings for a URL, its credentials and its proxy. */
 async function describeUrl(urlSource: UrlSource, layers: readonly SettingsLayer[], context: Context) {
   const {url} = urlSource.address
   const value = `${url.origin}${url.pathname.replace(/\/$/, '')}`

@@ -6,8 +6,7 @@ import type {SourcedValue} from './layers.js'
 import {locateXdgDirectory} from './profiles.js'
 
 /**
- * Orders the management API URLs for failover: as listed (`given`), randomly (`random`), or rotated by one on each
- * invocation of rmqctl (`round-robin`).
+ * Orders the URLs for failover: as listed, randomly, or rotated by one on each run of rmqctl (`round-robin`).
  *
  * @throws UsageError (64) or ConfigError (78) if the order is unknown
  */
@@ -35,11 +34,7 @@ function shuffle<T>(targets: readonly T[]): T[] {
   return targets.map(() => remaining.splice(randomInt(remaining.length), 1)[0] as T)
 }
 
-/**
- * Increments and returns the counter that rotates the API URLs for `round-robin`. It is stored in the user's cache
- * directory, and starts at a random value, so that many hosts do not all begin with the same endpoint. Returns a random
- * value if the file cannot be written or is writable by other users.
- */
+/** The counter starts at a random value, so that many hosts do not all begin with the same endpoint. */
 async function incrementRunCounter(env: NodeJS.ProcessEnv): Promise<number> {
   const file = join(locateXdgDirectory(env, 'XDG_CACHE_HOME', '.cache'), 'rmqctl', 'turn')
   // With `sudo -E`, root uses the home directory of another user, who could have planted a symbolic link there.

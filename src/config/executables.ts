@@ -21,8 +21,7 @@ export function checkExecutable(env: NodeJS.ProcessEnv, program: string, path: s
 }
 
 /**
- * Starts a program, without shell expansion of its arguments. Unlike `spawn` of Node.js, it can also start a `.cmd` or
- * `.bat` file on Windows.
+ * Starts a program without shell expansion. Unlike Node.js's `spawn`, it can start a `.cmd` or `.bat` file on Windows.
  *
  * @throws Error with a `code` such as ENOENT; the child process may emit such an error instead
  */
@@ -58,16 +57,12 @@ export function listExecutables(env: NodeJS.ProcessEnv, program: string): string
     .filter(isExecutable)
 }
 
-/** Lists the file names that a program can have on Windows, such as `ssh.exe` and `ssh.cmd`. */
 function addExtensions(env: NodeJS.ProcessEnv, program: string): string[] {
   const extensions = (readVariable(env, 'PATHEXT') ?? '.com;.exe;.bat;.cmd').toLowerCase().split(';').filter(Boolean)
   return extensions.includes(extname(program).toLowerCase()) ? [program] : extensions.map((each) => program + each)
 }
 
-/**
- * Reads an environment variable by its uppercase name. Windows ignores the case of a name such as `Path`, but a copy of
- * the environment does not.
- */
+/** Windows ignores the case of a name such as `Path`, but a copy of the environment does not. */
 const readVariable = (env: NodeJS.ProcessEnv, name: string) =>
   process.platform === 'win32' ? Object.entries(env).find(([key]) => key.toUpperCase() === name)?.[1] : env[name]
 

@@ -1,9 +1,6 @@
 import type {SourcedValue} from './layers.js'
 
-/**
- * Matches the HTTP headers that the user may not set: those that rmqctl sets itself, and hop-by-hop ones such as
- * `Connection`.
- */
+/** The headers that rmqctl sets itself, and hop-by-hop ones. */
 const reservedNames =
   /^(authorization|host|accept(-encoding)?|content-.*|connection|keep-alive|te|transfer-encoding|upgrade|expect)$/
 

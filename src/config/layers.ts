@@ -4,13 +4,11 @@ import {isSecretName} from '../lib/redact.js'
 import type {TomlTable} from './toml.js'
 
 /**
- * Determines whether a setting still applies if the broker's URL comes from another layer than the setting. A layer is
- * the flags, the environment variables or a profile. For example, a profile's password is not sent to a --url.
+ * Determines whether a setting still applies if the broker's URL comes from another layer. For example, a profile's
+ * password is not sent to a --url.
  *
  * A `general` setting always applies. Any other setting is ignored if its layer has a URL that is overridden
- * (`restrictToTarget` makes an exception for `kube_context` and `kube_cluster`). If the layer has no URL, the scope
- * decides:
- *
+ * (`restrictToTarget` makes an exception for `kube_context` and `kube_cluster`). If the layer has no URL:
  * - `trust`, such as a CA certificate, applies to every URL.
  * - `credentials` in flags and environment variables apply to every URL, and in a profile only to the default URL.
  * - `node` settings, such as `via`, identify a cluster by themselves, so they are ignored if a URL has higher
@@ -18,10 +16,7 @@ import type {TomlTable} from './toml.js'
  */
 export type SettingScope = 'general' | 'trust' | 'credentials' | 'node'
 
-/**
- * All settings by their key in a profile, each with its type of value (`kind`) and the clusters it applies to
- * (`SettingScope`).
- */
+/** All settings by their key in a profile. */
 export const settingSpecs = {
   url: {kind: 'texts', scope: 'node'},
   kubernetes: {kind: 'text', scope: 'node'},
@@ -79,12 +74,8 @@ export type SettingValues = {[K in SettingKey]?: KindTypes[(typeof settingSpecs)
 export interface SettingsLayer {
   readonly kind: 'flags' | 'environment' | 'profile'
   readonly values: SettingValues
-  /**
-   * The settings that `restrictToTarget` has removed from `values`, because they are not for the cluster that the command
-   * uses.
-   */
+  /** The settings that `restrictToTarget` has removed from `values`, because they are for another cluster. */
   readonly ignoredKeys?: readonly SettingKey[]
-  /** The profile name, if the layer is a profile. */
   readonly profile?: string
   /** The config file that contains the profile. */
   readonly file?: string
@@ -94,7 +85,6 @@ export interface SettingsLayer {
   createError(message: string): ToolError
 }
 
-/** The value of a setting, and where it comes from. */
 export interface SourcedValue<T> {
   value: T
   source: string
@@ -103,7 +93,6 @@ export interface SourcedValue<T> {
 
 export const settingKeys = Object.keys(settingSpecs) as SettingKey[]
 export const isSettingKey = (text: string): text is SettingKey => Object.hasOwn(settingSpecs, text)
-/** The names of the settings whose values are secrets, such as `password` and `token`. */
 export const secretKeys: readonly string[] = settingKeys.filter(isSecretName)
 /** The names of the settings that make rmqctl run another program, such as ssh or a password manager. */
 export const commandKeys: ReadonlySet<string> = new Set<SettingKey>([
@@ -116,10 +105,7 @@ export const commandKeys: ReadonlySet<string> = new Set<SettingKey>([
 /** The keys whose values are paths. In a profile, they are relative to the config file. */
 export const pathKeys: ReadonlySet<SettingKey> = new Set(['password_file', 'cacert', 'cert', 'key'])
 
-/**
- * Returns a setting from the first of `layers` (flags, environment variables, profiles) that defines it, or else
- * `undefined`.
- */
+/** Returns a setting from the first of `layers` that defines it, or else `undefined`. */
 export function findSetting<K extends SettingKey>(
   layers: readonly SettingsLayer[],
   key: K,
@@ -131,7 +117,6 @@ export function findSetting<K extends SettingKey>(
   return undefined
 }
 
-/** Creates the error (exit code 78) for an invalid setting in an environment variable or a profile. */
 export const configError = (message: string) => new ConfigError(message)
 
 export function createFlagLayer(flags: Readonly<Record<string, unknown>>): SettingsLayer {
@@ -146,8 +131,8 @@ export function createFlagLayer(flags: Readonly<Record<string, unknown>>): Setti
 }
 
 /**
- * Reads the settings in the environment variables. An empty variable counts as unset, except for the password and the OAuth
- * client secret. Ignoring those would silently switch to the default password of `guest` or to an interactive login.
+ * An empty variable counts as unset, except for the password and the OAuth client secret. Ignoring those would silently
+ * switch to the default password of `guest` or to an interactive login.
  */
 export function createEnvironmentLayer(env: NodeJS.ProcessEnv): SettingsLayer {
   const toVariableName = (key: SettingKey) => (key === 'node' ? 'RABBITMQ_NODENAME' : `RMQCTL_${key.toUpperCase()}`)
@@ -165,11 +150,7 @@ export function createEnvironmentLayer(env: NodeJS.ProcessEnv): SettingsLayer {
   return {kind: 'environment', values: values as SettingValues, source: toVariableName, createError: configError}
 }
 
-/**
- * Reads the settings of a profile from its TOML table.
- *
- * @throws ConfigError (78) if a key is unknown or a value has the wrong type
- */
+/** @throws ConfigError (78) if a key is unknown or a value has the wrong type */
 export function createProfileLayer(table: TomlTable, name: string, file: string): SettingsLayer {
   const location = `profile ${JSON.stringify(name)} in ${file}`
   const source = (key: string) => `${key} of ${location}`
@@ -183,8 +164,7 @@ export function createProfileLayer(table: TomlTable, name: string, file: string)
 }
 
 /**
- * Parses the values given for one setting in the `key=value` arguments of a command such as `config add`. If the key is
- * repeated, its values form a list.
+ * Parses the values of one setting in `key=value` arguments. The values of a repeated key form a list.
  *
  * @throws ConfigError (78) if a value is invalid, or the key does not accept a list
  */
@@ -213,10 +193,7 @@ function parseSettingText(key: SettingKey, source: string, text: string): unknow
   }
 }
 
-/**
- * Splits a comma-separated list of URLs. A comma is a separator only if another URL follows it. Otherwise it may be
- * part of a password.
- */
+/** Splits a list of URLs at each comma that another URL follows. Any other comma may be part of a password. */
 export function splitUrls(text: string): string[] | undefined {
   const urls = text.split(/,(?=\s*(?:[a-z]+:\/\/|,|$))/i).flatMap((part) => part.trim() || [])
   return urls.length > 0 ? urls : undefined
@@ -271,5 +248,4 @@ type FlagValues = {[K in SettingKey as FlagName<K>]: SettingValues[K]} & {
   'trace-http': boolean
 }
 
-/** The connection flags of a command line. A flag that was not specified is absent or `undefined`. */
 export type ConnectionFlags = {[Name in keyof FlagValues]?: FlagValues[Name] | undefined}

@@ -9,11 +9,9 @@ import {parseUrl} from './urls.js'
 export const localVia = 'local'
 
 /**
- * Explains why the settings select a broker that is not on this machine, in a clause such as `--ssh opens a tunnel`.
+ * Explains why the broker is not on this machine, in a clause such as `--ssh opens a tunnel`.
  *
- * @param layers the sources of settings, from `readLayers`
- * @returns `undefined` if the broker may be local. A loopback URL can still lead to a container or to a tunnel of another
- *   program.
+ * @returns `undefined` if it may be local. A loopback URL can still lead to a container or another program's tunnel.
  */
 export function explainRemoteTarget(layers: readonly SettingsLayer[]): string | undefined {
   const proxy = findSetting(layers, 'proxy')
@@ -33,12 +31,7 @@ export function explainRemoteTarget(layers: readonly SettingsLayer[]): string | 
   return isOwnHost ? undefined : `${node.source} names another host`
 }
 
-/**
- * Checks that `via = "local"` is used only for a broker on this machine.
- *
- * @throws UsageError (64) or ConfigError (78) if `via` is `local`, but the management API is on another host or behind a
- *   tunnel
- */
+/** @throws UsageError (64) or ConfigError (78) if `via` is `local`, but the API is remote or behind a tunnel */
 export function assertLocalViaMatchesTarget(layers: readonly SettingsLayer[]): void {
   const via = findSetting(layers, 'via')
   if (via?.value !== localVia) return

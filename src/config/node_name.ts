@@ -9,8 +9,7 @@ const errorMessages = {
 }
 
 /**
- * Completes a node name: `foo` becomes `foo@` followed by the short hostname of this machine, and `@foo` becomes
- * `rabbit@foo`.
+ * Completes a node name: `foo` gets the short hostname of this machine, and `@foo` becomes `rabbit@foo`.
  *
  * @throws ToolError (65) if the name is invalid
  */

@@ -9,22 +9,15 @@ import type {Settings} from './resolve.js'
 import {isTable} from './toml.js'
 import {extractUserinfo} from './urls.js'
 
-/** The credentials that rmqctl itself uses, and the files that hold them. */
 export interface OwnCredentials {
   /** Configuration, password, key, token and kubeconfig files, also of other profiles. They need not exist. */
   files: string[]
-  /**
-   * Passwords other than `guest`, tokens, passphrases and OAuth client secrets, also of other profiles. The last word
-   * of an `http_header` counts too, if it has at least 8 characters.
-   */
+  /** Passwords except `guest`, tokens, passphrases, client secrets and secrets in headers, also of other profiles. */
   secrets: string[]
   usernames: string[]
 }
 
-/**
- * Whether an environment variable may hold credentials: those of rmqctl, rabbitmqadmin or a proxy, or the Erlang cookie.
- * Case is ignored, as on Windows.
- */
+/** Whether an environment variable may hold credentials. Case is ignored, as on Windows. */
 export const isOwnVariable = (name: string): boolean =>
   /^(?:RMQCTL_|RABBITMQADMIN_|RABBITMQ_ERLANG_COOKIE$|(?:HTTPS?|ALL)_PROXY$)/i.test(name)
 

@@ -15,7 +15,6 @@ export interface ExplicitValue {
 /** The top-level key that stores the profile selected with `config use`. */
 export const currentProfileKey = 'current_profile'
 
-/** The profiles of rmqctl's config file. */
 export class Profiles {
   readonly tables: ReadonlyMap<string, unknown>
   /** The name of the profile selected with `config use`. */
@@ -26,7 +25,6 @@ export class Profiles {
    */
   readonly defaultProfile?: ExplicitValue
 
-  /** @param content the parsed TOML document */
   constructor(
     readonly file: string,
     content: TomlTable,
@@ -41,11 +39,7 @@ export class Profiles {
     else if (this.tables.has('default')) this.defaultProfile = {value: 'default', source: 'built in'}
   }
 
-  /**
-   * Looks up a profile by name.
-   *
-   * @throws ConfigError (78) if the profile or one of its keys is unknown, or a value has the wrong type
-   */
+  /** @throws ConfigError (78) if the profile or one of its keys is unknown, or a value has the wrong type */
   find({value: name, source}: ExplicitValue): SettingsLayer {
     if (!this.tables.has(name))
       throw new ConfigError(`The profile ${JSON.stringify(name)} of ${source} is not in ${this.file}.`)
@@ -85,11 +79,7 @@ export async function readProfiles(
   return new Profiles(file, await parseToml(text, file), context)
 }
 
-/**
- * Reads the file that a setting names.
- *
- * @throws ConfigError (78) if the file is unreadable
- */
+/** @throws ConfigError (78) if the file is unreadable */
 export function readSettingFile({value, source}: ExplicitValue): string {
   try {
     return readTextFileSync(value)
@@ -110,7 +100,6 @@ export function locateXdgDirectory(env: NodeJS.ProcessEnv, variable: string, fal
   return directory && isAbsolute(directory) ? directory : join(env.HOME || homedir(), fallback)
 }
 
-/** Returns the path from --config or RMQCTL_CONFIG, or `undefined` if neither is set. */
 export function findExplicitConfig({config}: ConnectionFlags, env: NodeJS.ProcessEnv): ExplicitValue | undefined {
   if (config !== undefined) return {value: config, source: '--config'}
   return env.RMQCTL_CONFIG ? {value: env.RMQCTL_CONFIG, source: 'RMQCTL_CONFIG'} : undefined

@@ -3,7 +3,6 @@ import {stripUserinfo} from '../lib/redact.js'
 import {configError, findSetting, type SettingsLayer, type SourcedValue} from './layers.js'
 import {getHost, getPort, takeUserinfo} from './urls.js'
 
-/** Whether the URL of a proxy has a scheme of SOCKS5. */
 export const isSocksProxy = (url = ''): boolean => /^socks5h?:\/\//i.test(url)
 
 /**
@@ -42,7 +41,7 @@ export async function resolveProxy(
     : {proxy}
 }
 
-/** Parses the URL of a proxy. The scheme defaults to http, as in other tools. */
+/** The scheme defaults to http, as in other tools. */
 function parseProxy(text: string, source: string, createError: (problem: string) => Error): ForwardProxy {
   const urlText = /^[a-z][a-z0-9+.-]*:\/\//i.test(text) ? text : `http://${text}`
   if (!/^https?:/i.test(urlText) && !isSocksProxy(urlText))

@@ -31,20 +31,13 @@ export interface Settings extends ClientOptions {
   kubernetes?: KubernetesTarget
   /** The name of the profile that supplied the management API URLs, if any did. */
   profile?: string
-  /** The node that the command acts on (--node). If absent, it is the node that responds to the API requests. */
+  /** The node that the command acts on (--node). If absent, it is the serving node. */
   node?: TargetNode
   traceHttp: boolean
   /** Whether a client with these settings throws DryRunEnd instead of sending a write. */
   isDryRun?: boolean
-  /**
-   * Whether the commands of RabbitMQ's CLI tools are delegated to those tools, even if the API could serve them
-   * (--via-always).
-   */
+  /** Whether commands are delegated to the CLI tools even if the API could serve them. */
   isViaAlways?: true
-  /**
-   * Describes the `via` setting, which runs RabbitMQ's CLI tools for what the API does not support. Absent if it is not
-   * set.
-   */
   via?: {
     /** Whether the CLI tools run on this machine, and so see the same files as rmqctl. */
     isLocal: boolean
@@ -57,9 +50,7 @@ export interface Settings extends ClientOptions {
 }
 
 export interface TargetNode {
-  /**
-   * The node name, such as `rabbit@mq1`. Until `isVerified` is set, it may lack `@host`, or be the name of a Kubernetes pod.
-   */
+  /** The node name. Until `isVerified` is set, it may lack `@host`, or be the name of a Kubernetes pod. */
   name: string
   /** The flag, environment variable or profile key that supplied the name. */
   source: string
@@ -106,7 +97,6 @@ export async function resolveSettings(
   }
 }
 
-/** Returns the settings that apply whichever broker is used, such as `timeout` and `retries`, with their defaults. */
 function findGeneralSettings(
   layers: readonly SettingsLayer[],
 ): Pick<Settings, 'timeout' | 'retries' | 'waitsForStatistics' | 'vhost' | 'hasVhost'> {
@@ -125,7 +115,6 @@ function describeVia({value, layer}: SourcedValue<string>, layers: readonly Sett
   return {isLocal: value === localVia, belongsToUrl: layer.kind === 'flags' || layer === addressLayer}
 }
 
-/** If both RMQCTL_URL and RMQCTL_PROFILE supply a URL, warns an interactive user that RMQCTL_URL takes precedence. */
 function warnIfProfileUrlOverridden(layers: readonly SettingsLayer[], {env, io}: Context): void {
   const layer = layers.find(hasAddress)
   const isOverridden = layers.at(-1)?.ignoredKeys?.some(isAddressKey)
@@ -135,8 +124,7 @@ function warnIfProfileUrlOverridden(layers: readonly SettingsLayer[], {env, io}:
 }
 
 /**
- * Resolves the `node` setting (--node) to the node that a command targets. Returns `undefined` if no node is specified. It
- * also does so if the name is just `rabbit` and a URL is set: the command then targets whichever node responds at that URL.
+ * Returns the node that --node names, or `undefined` if it is not set, or is just `rabbit` and a URL is set.
  *
  * @throws ToolError (65) if the name is invalid
  */
@@ -204,10 +192,7 @@ async function resolveTargets(
   return targets
 }
 
-/**
- * For a Kubernetes Service such as `mq.prod.svc`, returns TLS options that also accept a certificate for
- * `mq.prod.svc.cluster.local`. Applies only with --kubernetes and without --tls-server-name.
- */
+/** The certificate of a Kubernetes Service such as `mq.prod.svc` may be for `mq.prod.svc.cluster.local`. */
 function acceptClusterDomain(tls: TlsOptions, {hostname}: URL, tunnel: Tunnel | undefined): TlsOptions {
   const isService = tunnel?.isKubernetes && hostname.endsWith('.svc') && tls.servername === undefined
   return isService ? {...tls, alternativeName: `${hostname}.cluster.local`} : tls

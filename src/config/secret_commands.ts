@@ -9,10 +9,7 @@ import {decodeText} from '../output/input.js'
 import {isProgramPath, spawnProgram} from './executables.js'
 import type {SettingsLayer} from './layers.js'
 
-/**
- * The longest that `password_command` or `token_command` may run, in seconds. That is enough for a user to touch a
- * security key.
- */
+/** The longest that a command may run, in seconds. That is enough for a user to touch a security key. */
 const maxTimeout = 60
 const maxOutputBytes = 100_000
 
@@ -45,17 +42,11 @@ export async function prepareSecretCommand(
   return () => context.io.root.liveView?.shareTerminal(run) ?? run()
 }
 
-/**
- * Resolves a path relative to the config file. A name without a slash is returned unchanged, to be looked up in PATH.
- */
+/** Resolves a path relative to the config file. A name without a slash is left to be looked up in PATH. */
 export const resolveProgram = (program: string, file: string) =>
   isProgramPath(program) ? resolve(dirname(file), program) : program
 
-/**
- * Splits a `password_command` or `token_command` into its program and arguments.
- *
- * @throws ConfigError (78) if the command is empty or uses shell syntax
- */
+/** @throws ConfigError (78) if the command is empty or uses shell syntax */
 export function splitCommand(command: string | readonly string[], source: string): readonly string[] {
   const argv = typeof command === 'string' ? shellSplit(command) : command
   if (!argv)
@@ -67,10 +58,7 @@ export function splitCommand(command: string | readonly string[], source: string
   return argv
 }
 
-/**
- * Runs a `password_command` or `token_command`, and returns the first line of its output. The command does not inherit
- * stdin, which may carry data for rmqctl. Its stderr is shown only on a terminal.
- */
+/** The command does not inherit stdin, which may carry data for rmqctl. */
 async function runSecretCommand(
   {io, env}: Context,
   program: string,

@@ -12,12 +12,10 @@ import {type ExplicitValue, readProfiles} from './profiles.js'
 import {restrictToTarget} from './target.js'
 
 /**
- * Reads the sources of settings (layers) in order of precedence: flags, the profile named by --profile, environment
- * variables, the default profile. Settings that belong to another cluster than the selected one, such as the password of a
- * profile with another URL, are removed.
+ * Reads the layers in order of precedence: flags, the profile of --profile, environment variables, the default profile.
+ * Settings that belong to another cluster, such as the password of a profile with another URL, are removed.
  *
- * @throws UsageError (64) if several profiles are named. A command that accepts several is run once for each profile by
- *   `cli/runners/`.
+ * @throws UsageError (64) if several profiles are named
  */
 export async function readLayers(flags: ConnectionFlags, context: Context): Promise<SettingsLayer[]> {
   if (new Set([flags.profile].flat()).size > 1) throw new UsageError('--profile can name only one cluster here')
@@ -33,16 +31,12 @@ export async function readLayers(flags: ConnectionFlags, context: Context): Prom
   return restrictToTarget(layers.filter((layer) => layer !== undefined))
 }
 
-/** Returns the profile named by --profile, if any. */
 export function readProfileFlag({profile}: ConnectionFlags): ExplicitValue | undefined {
   const value = [profile ?? []].flat().at(-1)
   return value === undefined ? undefined : {value, source: '--profile'}
 }
 
-/**
- * Collects the TLS settings. If the `cert` of a source, such as a profile, is overridden, its `key` is ignored too, because
- * that key belongs to the overridden certificate.
- */
+/** Collects the TLS settings. If a layer's `cert` is overridden, the `key` that belongs to it is ignored too. */
 export function findTlsFiles(layers: readonly SettingsLayer[]): TlsFiles {
   const cert = findSetting(layers, 'cert')
   const keyLayers = layers.filter((layer) => layer === cert?.layer || layer.values.cert === undefined)

@@ -13,10 +13,7 @@ import {qualifyNodeName} from './node_name.js'
 import {isSocksProxy} from './proxies.js'
 import {type ParsedUrl, parseUrl} from './urls.js'
 
-/**
- * A management API URL, with the source (flags, environment or profile) and the setting that have supplied it. Both are
- * absent if no setting selects a broker, so that the default `http://localhost:15672` is used.
- */
+/** A management API URL, with the layer and setting that supplied it. Both are absent for the default URL. */
 export interface UrlSource {
   address: ParsedUrl
   layer?: SettingsLayer | undefined
@@ -28,10 +25,7 @@ const defaultUrl = 'http://localhost:15672'
 /** Whether a setting of a profile says where the broker is. */
 export const isAddressKey = (key: string): boolean => key === 'url' || key === 'kubernetes' || key === 'ssh'
 
-/**
- * Whether a source of settings, such as a profile, says where the broker is: with `url` or `kubernetes`. In a profile, `ssh`
- * alone counts too, and means `localhost` as seen from the SSH host.
- */
+/** Whether a layer says where the broker is. In a profile, `ssh` alone means `localhost` on the SSH host. */
 export const hasAddress = ({kind, values: {url, kubernetes, ssh}}: SettingsLayer): boolean =>
   (url ?? kubernetes) !== undefined || (kind === 'profile' && ssh !== undefined)
 
@@ -74,8 +68,7 @@ export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLaye
 }
 
 /**
- * Returns the source of settings (flags, environment or profile) that gives the broker's address, if any. --ssh or
- * RMQCTL_SSH without a URL counts as an address: it selects the broker on the SSH host. This keeps a profile's
+ * --ssh or RMQCTL_SSH without a URL counts as an address: it selects the broker on the SSH host. This keeps a profile's
  * credentials from being sent to that broker.
  */
 function findAddressLayer(layers: readonly SettingsLayer[]): SettingsLayer | undefined {
@@ -84,10 +77,7 @@ function findAddressLayer(layers: readonly SettingsLayer[]): SettingsLayer | und
   return layers.find((layer) => !hasAddress(layer) && layer.values.ssh !== undefined)
 }
 
-/**
- * Rejects more than one tunnel or proxy, and `kube_*` settings without `kubernetes`. Unused `kube_*` settings are tolerated
- * in environment variables, which may be meant for other profiles.
- */
+/** Unused `kube_*` settings are tolerated in environment variables, which may be meant for other profiles. */
 function assertOneRoute(layers: readonly SettingsLayer[]): void {
   const [kubernetes, ssh, proxy] = (['kubernetes', 'ssh', 'proxy'] as const).map((key) => findSetting(layers, key))
   const [first, second] = [kubernetes, ssh, proxy?.value ? proxy : undefined].filter((each) => each !== undefined)
@@ -102,9 +92,8 @@ function assertOneRoute(layers: readonly SettingsLayer[]): void {
 }
 
 /**
- * Checks that overriding the tunnel does not send configured credentials to the wrong broker. For example, if a profile
- * has a `localhost` URL, adding `--ssh mq2` would send its password to the broker on mq2. Only local addresses and
- * Kubernetes Services are affected. If environment variables set the address but no tunnel, a tunnel may be added.
+ * If a profile has a `localhost` URL, adding `--ssh mq2` would send its password to the broker on mq2. If environment
+ * variables set the address but no tunnel, a tunnel may be added.
  */
 function assertSameBroker(layers: readonly SettingsLayer[]): void {
   const owner = layers.find(hasAddress)
@@ -123,9 +112,8 @@ function assertSameBroker(layers: readonly SettingsLayer[]): void {
 }
 
 /**
- * Checks that API requests and the `via` command reach the same broker. For example, if a profile sets both `ssh` and
- * `via`, --ssh redirects the requests while `via` still reaches the profile's broker. The flag --via is always
- * accepted. RMQCTL_VIA is assumed to match the tunnel set in the environment or the default profile.
+ * If a profile sets both `ssh` and `via`, --ssh would redirect the requests while `via` still reaches the profile's
+ * broker. RMQCTL_VIA is assumed to match the tunnel set in the environment or the default profile.
  */
 function assertViaMatchesTunnel(layers: readonly SettingsLayer[]): void {
   const via = findSetting(layers, 'via')
@@ -140,22 +128,15 @@ function assertViaMatchesTunnel(layers: readonly SettingsLayer[]): void {
   }
 }
 
-/** Lists the settings that determine where the tunnel to the broker ends, such as `ssh` or `kube_context`. */
 function listTunnelKeys(layers: readonly SettingsLayer[]): SettingKey[] {
   const keys: SettingKey[] = findSetting(layers, 'kubernetes') ? ['kube_service', 'kube_context'] : ['ssh']
   return layers.some(({values}) => isSocksProxy(values.proxy)) ? [...keys, 'proxy'] : keys
 }
 
-/**
- * Matches the addresses besides loopback that reach the local host: the unspecified addresses, which `docker ps`
- * prints, and IPv4-mapped loopback addresses.
- */
+/** The unspecified addresses, which `docker ps` prints, and IPv4-mapped loopback addresses reach the local host. */
 const ownHostPattern = /^(0\.0\.0\.0|\[::\]|\[::ffff:7f\w\w:\w+\])$/
 
-/**
- * Whether the management API URL is one that means a different broker behind each tunnel: an address of the local host, such
- * as `localhost`, or a Kubernetes Service.
- */
+/** Whether the URL means a different broker behind each tunnel, as `localhost` or a Kubernetes Service does. */
 function dependsOnTunnel(layers: readonly SettingsLayer[]): boolean {
   if (findSetting(layers, 'kubernetes')) return true
   return findUrls(layers)
@@ -222,14 +203,11 @@ export interface KubernetesTarget extends SourcedValue<string> {
   passwordKey: string
 }
 
-/**
- * Matches the name of a Kubernetes object, which is an RFC 1123 subdomain and so cannot be taken for an option of
- * kubectl.
- */
+/** A Kubernetes name is an RFC 1123 subdomain, and so cannot be taken for an option of kubectl. */
 const objectName = String.raw`[a-z\d](?:[a-z\d.-]*[a-z\d])?`
 
 /**
- * Parses the Kubernetes settings. By default, the Service and the Secret have the names that the cluster operator gives them.
+ * Parses the Kubernetes settings. The Service and the Secret default to the cluster operator's names for them.
  *
  * @throws UsageError (64) or ConfigError (78) if a name is invalid
  */

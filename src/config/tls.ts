@@ -42,10 +42,7 @@ export async function loadTls(files: TlsFiles, context: Context): Promise<TlsOpt
   return tls
 }
 
-/**
- * Parses the certificates of a PEM file. OpenSSL accepts a file without any certificates, so that case is rejected
- * here.
- */
+/** OpenSSL accepts a file without any certificates, so that case is rejected here. */
 function parseCertificates({value, source}: TlsFile, pem: string): X509Certificate[] {
   const blocks = splitCertificates(pem)
   try {

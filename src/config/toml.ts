@@ -2,11 +2,7 @@ import {ConfigError} from '../lib/errors.js'
 
 export type TomlTable = Readonly<Record<string, unknown>>
 
-/**
- * Parses a TOML document.
- *
- * @throws ConfigError (78) with the line and column of the syntax error, but without the file's content
- */
+/** @throws ConfigError (78) with the line and column of a syntax error, but without the file's content */
 export async function parseToml(text: string, file: string): Promise<Record<string, unknown>> {
   const {parse, TomlError} = await import('smol-toml')
   try {

@@ -50,10 +50,7 @@ export function extractUserinfo(url: string): {username: string; password: strin
   return {username: unescapeUri(username), password: unescapeUri(password)}
 }
 
-/**
- * Creates the error for an AMQP URI given as the management URL. It suggests a `config add` command for the same host:
- * HTTPS on port 443 for `amqps`, as on hosted brokers, and otherwise HTTP on 15672.
- */
+/** Creates the error for an AMQP URI. For `amqps`, it suggests HTTPS on port 443, as on hosted brokers. */
 export function amqpUriError(uri: string, source: string, createError: SettingsLayer['createError']): Error {
   const [, userinfo = '', address = ''] = /^[^/]*\/\/(?:(.*)@)?(.*)$/s.exec(uri) ?? []
   // Without an @, a password could be taken for the port or the virtual host.
@@ -71,7 +68,6 @@ export function amqpUriError(uri: string, source: string, createError: SettingsL
 /** Returns the host name or IP address of a URL, without the brackets of IPv6. */
 export const getHost = ({hostname}: URL): string => hostname.replace(/^\[|\]$/g, '')
 
-/** Returns the port of an HTTP or HTTPS URL, or else the default port of its scheme. */
 export const getPort = ({port, protocol}: URL): number => Number(port || (protocol === 'https:' ? 443 : 80))
 
 /** Removes the username and password from a URL, and returns them percent-decoded. */

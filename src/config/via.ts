@@ -16,25 +16,20 @@ import {
 } from './via_template.js'
 
 export interface ViaSettings {
-  /**
-   * The command line that runs a CLI tool on the node. It is empty for `via = "local"`, where rmqctl starts the tool
-   * directly.
-   */
+  /** The command line that runs a CLI tool on the node. It is empty for `via = "local"`. */
   template: ViaTemplate
   isLocal: boolean
   placeholders: Partial<NodePlaceholders>
   /** The flag, environment variable or profile key that supplied the template. */
   source: string
   allowsSecretsInArgv: boolean
-  /** The settings that are passed on as flags to RabbitMQ's CLI tools. */
   forwardedFlags: {node?: string | undefined; vhost?: string | undefined; timeout?: number | undefined}
 }
 
 /**
- * Resolves how to run RabbitMQ's CLI tools on the node. Returns `undefined` if no `via` setting applies to the broker that
- * the command connects to.
+ * Resolves how to run the CLI tools on the node. Returns `undefined` if no `via` applies to the broker.
  *
- * @param kinds `explicit` accepts only a configured `via`. With `any`, a cluster in Kubernetes defaults to `kubectl exec`.
+ * @param kinds `explicit` accepts only a configured `via`. With `any`, Kubernetes defaults to `kubectl exec`.
  * @throws UsageError (64) or ConfigError (78) if the template or the node name is unusable
  */
 export async function resolveViaSettings(

@@ -8,7 +8,6 @@ import type {SourcedValue} from './layers.js'
 /** The tokens of --via, which may contain the placeholders {node}, {host}, {short_host} and {command}. */
 export type ViaTemplate = readonly string[]
 
-/** The values of {node}, {host} and {short_host}. */
 export interface NodePlaceholders {
   node: string
   host: string
@@ -16,7 +15,6 @@ export interface NodePlaceholders {
   short_host: string
 }
 
-/** The names of the placeholders that depend on the node. */
 export const nodePlaceholderNames: readonly string[] = ['node', 'host', 'short_host'] satisfies Array<
   keyof NodePlaceholders
 >
@@ -28,7 +26,6 @@ const findPlaceholders = (template: ViaTemplate) =>
 /** Programs that join the arguments after the host with spaces and pass the result to a shell. */
 const remoteShells = new Set(['ssh', 'autossh', 'slogin', 'rsh'])
 
-/** Returns the argument of a --via command line that names a remote shell (ssh, autossh, slogin or rsh), if any. */
 export const findRemoteShell = (template: ViaTemplate): string | undefined =>
   template.find((token) => remoteShells.has(toProgramName(token)))
 
@@ -77,10 +74,8 @@ export function splitTemplate(
 }
 
 /**
- * Returns the values of the --via placeholders {node}, {host} and {short_host} for a full node name. Their characters are
- * restricted, so that the template's program cannot interpret them as a flag or as several arguments.
- *
- * @param createError creates the error for the part of `name@host` that is empty or has a forbidden character
+ * Returns the placeholders for a full node name. Their characters are restricted, so that the template's program cannot
+ * interpret them as a flag or as several arguments.
  */
 export function toPlaceholders(node: string, createError: (part: 'host' | 'name') => Error): NodePlaceholders {
   const [name = '', host = ''] = node.split(/@(.*)/s)
@@ -89,14 +84,10 @@ export function toPlaceholders(node: string, createError: (part: 'host' | 'name'
   return {node, host, short_host: host.replace(/\..*/, '')}
 }
 
-/** Whether the template contains a placeholder that depends on the node. */
 export const hasNodePlaceholder = (template: ViaTemplate): boolean =>
   findPlaceholders(template).some((name) => nodePlaceholderNames.includes(name))
 
-/**
- * Builds the command line to run from a --via template, by substituting placeholders such as {host}. {command} becomes
- * `argv` as one shell-quoted string. If the template has no {command}, `argv` is appended.
- */
+/** Substitutes the placeholders. {command} becomes `argv` as one quoted string. Without it, `argv` is appended. */
 export function fillTemplate(
   template: ViaTemplate,
   placeholders: Partial<NodePlaceholders>,

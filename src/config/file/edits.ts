@@ -45,12 +45,7 @@ export function setTopLevelKey(text: string, key: string, value: string | undefi
   return verifyEdit(edited, {...remaining, [key]: value}, location)
 }
 
-/**
- * Removes a profile from a TOML document.
- *
- * @throws ConfigError (78) if the edited text would not parse to exactly the remaining values, because of unusual TOML
- *   syntax
- */
+/** @throws ConfigError (78) if unusual TOML syntax prevents a safe edit */
 export function removeProfile(text: string, name: string, location: string): string {
   const {[name]: _removed, ...remaining} = parse(text)
   return verifyEdit(removeSpans(text, findProfileSpans(text, name)), remaining, location)
@@ -90,7 +85,6 @@ function appendProfile(text: string, name: string, changes: ProfileChanges): str
   return insertLines(text, text.length, eol, `${separator}[${formatKey(name)}]${eol}${pairs.join('')}`)
 }
 
-/** Inserts lines at an offset, after a newline if the preceding line lacks one. */
 function insertLines(text: string, offset: number, eol: string, lines: string): string {
   const head = text.slice(0, offset)
   return `${head}${head === '' || head.endsWith('\n') ? '' : eol}${lines}${text.slice(offset)}`
@@ -125,7 +119,6 @@ function removeSpans(text: string, spans: readonly Span[]): string {
   return edited
 }
 
-/** Returns the edited document after verifying that it parses to the expected tables. */
 function verifyEdit(text: string, expected: Tables, location: string): string {
   try {
     // The parser's objects have no prototype, so only their clones compare equal to object literals.

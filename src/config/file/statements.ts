@@ -1,6 +1,5 @@
 import {parse} from 'smol-toml'
 
-/** A range of offsets in a document. */
 export interface Span {
   start: number
   end: number
@@ -53,11 +52,7 @@ function toStatement(text: string, lines: Span, tokens: readonly Span[]): TomlSt
   return {...lines, isHeader, path, value}
 }
 
-/**
- * Returns the parts of the dotted key of a statement.
- *
- * @param statement valid TOML with a single key
- */
+/** @param statement valid TOML with a single key */
 function parseKeyPath(statement: string): string[] {
   const path: string[] = []
   let node: unknown = parse(statement)

@@ -55,11 +55,7 @@ export async function rewriteFile(
   }
 }
 
-/**
- * Checks that `rewriteFile` may replace a file.
- *
- * @throws ConfigError (78) if other users can modify the file, or if a rewrite would replace a device or a pipe
- */
+/** @throws ConfigError (78) if other users can modify the file, or a rewrite would replace a device or a pipe */
 export async function assertRewritable(file: string): Promise<void> {
   const refusal = `The file ${file} is not changed`
   await assertTrusted(file, refusal)
@@ -113,7 +109,6 @@ async function tryReplace(shutdown: Shutdown, target: string, lockDirectory: str
   }
 }
 
-/** Removes the abandoned files (`isStale`) in a `FILE.lock` directory, and then the directory if it is empty. */
 async function removeStaleLock(lockDirectory: string): Promise<void> {
   for (const name of await readdir(lockDirectory).catch(() => [])) {
     if (await isStale(join(lockDirectory, name), name)) await rm(join(lockDirectory, name), {force: true})
@@ -121,10 +116,7 @@ async function removeStaleLock(lockDirectory: string): Promise<void> {
   await rmdir(lockDirectory).catch(() => {})
 }
 
-/**
- * Whether a file in a `FILE.lock` directory is abandoned: the process that wrote it has exited, or has not touched it for
- * `staleLockMs`. The process ID alone is not enough, because it may have been reused or belong to another container.
- */
+/** The process ID alone is not enough, because it may have been reused or belong to another container. */
 async function isStale(file: string, name: string): Promise<boolean> {
   const [pid, host] = name.split('@')
   if (host === hostname() && !isRunning(Number(pid))) return true

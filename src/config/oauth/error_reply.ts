@@ -17,10 +17,7 @@ export function readErrorReply(error: Error): ErrorReply | undefined {
   return error.cause instanceof Response && !error.cause.ok ? {status: error.cause.status} : undefined
 }
 
-/**
- * Whether the OAuth issuer has declined a request, as opposed to being unavailable. Without an OAuth error code, only 400,
- * 401 and 403 count: a 404, for example, may come from an ingress during an outage.
- */
+/** Whether the issuer has declined, rather than being unavailable. A 404 may come from an ingress in an outage. */
 export const isRefusal = ({status, code}: ErrorReply): boolean =>
   code === undefined ? [400, 401, 403].includes(status) : !['server_error', 'temporarily_unavailable'].includes(code)
 
@@ -28,5 +25,4 @@ export const isRefusal = ({status, code}: ErrorReply): boolean =>
 export const mayRejectMethod = ({status, code}: ErrorReply): boolean =>
   status === 401 || code === undefined || ['invalid_client', 'unauthorized_client', 'invalid_request'].includes(code)
 
-/** Formats the status and the error code of a reply, such as `401 invalid_client`. */
 export const formatReply = ({status, code}: ErrorReply): string => (code ? `${status} ${code}` : `${status}`)

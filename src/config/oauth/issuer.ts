@@ -38,10 +38,7 @@ export class Issuer {
   readonly #timeout: number
   /** Redacts the secrets that were sent, which an issuer may quote in an error. */
   readonly #redactor = new Redactor()
-  /**
-   * The configurations of openid-client, one for each way to authenticate the client, in the order in which to try
-   * them.
-   */
+  /** One configuration for each way to authenticate the client, in the order in which to try them. */
   #configurations: openid.Configuration[] | undefined
 
   constructor(context: Context, layers: readonly SettingsLayer[], settings: OAuthSettings) {
@@ -51,11 +48,7 @@ export class Issuer {
     this.#timeout = Math.min(findSetting(layers, 'timeout')?.value || maxTimeout, maxTimeout)
   }
 
-  /**
-   * Runs the device flow (RFC 8628).
-   *
-   * @param onCode tells the user where to enter the code
-   */
+  /** Runs the device flow (RFC 8628). `onCode` tells the user where to enter the code. */
   authorizeDevice(onCode: (url: string, code: string) => void): Promise<TokenResponse> {
     return this.#request('the login', async (configuration) => {
       if (!configuration.serverMetadata().device_authorization_endpoint)
@@ -102,10 +95,8 @@ export class Issuer {
   }
 
   /**
-   * Sends a request to the issuer. OpenID discovery does not tell whether this client must send its secret with HTTP Basic
-   * or in the form body, so if the issuer rejects one way, the other is tried.
-   *
-   * @param subject what is requested, for the error message "ISSUER refused SUBJECT"
+   * OpenID discovery does not tell whether this client must send its secret with HTTP Basic or in the form body, so if
+   * the issuer rejects one way, the other is tried.
    */
   async #request<T>(subject: string, send: (configuration: openid.Configuration) => Promise<T>): Promise<T> {
     this.#configurations ??= await this.#discover()
@@ -143,10 +134,7 @@ export class Issuer {
     })
   }
 
-  /**
-   * Creates the error (exit code 77) for a request that the issuer has refused. It shows the reply to each way of sending
-   * the client secret (HTTP Basic, form body), because only the way that the issuer expects yields the real reason.
-   */
+  /** Every reply is shown, because only the way of sending the secret that the issuer expects yields the reason. */
   #createRefusal(subject: string, replies: readonly ErrorReply[]): LoginRefused {
     const join = (texts: string[]) => [...new Set(texts)].join('; ')
     const reasons = replies.flatMap(({description}) =>
@@ -158,19 +146,13 @@ export class Issuer {
     })
   }
 
-  /**
-   * Converts an error of openid-client to a ToolError. The original is not kept as the cause, because it may hold a
-   * token.
-   */
+  /** The original error is not kept as the cause, because it may hold a token. */
   #translateFailure(error: Error): ToolError {
     const message = `${this.#label} sent an unusable response (${this.#describe(error)}).`
     return findToolError(error) ?? new ToolError(message, 'unavailable')
   }
 
-  /**
-   * Describes an error of openid-client without secrets: by the issuer's status and error code, or else by its message. The
-   * error may be a plain TypeError or RangeError, which the library throws for some malformed responses.
-   */
+  /** openid-client throws a plain TypeError or RangeError for some malformed responses. */
   #describe(error: Error): string {
     const reply = readErrorReply(error)
     return this.#redactor.text(reply ? formatReply(reply) : error.message)
@@ -184,10 +166,7 @@ export class Issuer {
       this.#redactor.add(secret ?? '')
   }
 
-  /**
-   * Sends the HTTP requests of openid-client. It uses the configured CAs and HTTP or SOCKS5 proxy, but not --ssh,
-   * --kubernetes, --insecure, the client certificate or custom headers.
-   */
+  /** Uses the configured CAs and proxy, but not --ssh, --kubernetes, --insecure, --cert or custom headers. */
   readonly #fetch: openid.CustomFetch = async (address, {method, headers, body}) => {
     const url = new URL(address)
     this.#rememberSecrets(headers.authorization, new URLSearchParams(`${body}`))
@@ -239,17 +218,13 @@ export class Issuer {
 }
 
 /**
- * Orders the ways to send a client secret. HTTP Basic is the default of OpenID Connect, but the form body
- * (`client_secret_post`) comes first if the issuer advertises it, because issuers disagree on how Basic credentials are
- * encoded.
+ * HTTP Basic is the default of OpenID Connect, but the form body comes first if the issuer advertises it, because
+ * issuers disagree on how Basic credentials are encoded.
  */
 function listSecretMethods({token_endpoint_auth_methods_supported: advertised}: openid.ServerMetadata) {
   const methods = [openid.ClientSecretBasic, openid.ClientSecretPost]
   return Array.isArray(advertised) && advertised.includes('client_secret_post') ? methods.toReversed() : methods
 }
 
-/**
- * Returns the ToolError that `Issuer.#fetch` has thrown, if any: `error` itself, or its cause if openid-client has wrapped
- * it.
- */
+/** openid-client may have wrapped the ToolError that `Issuer.#fetch` has thrown. */
 const findToolError = (error: Error) => [error, error.cause].find((each) => each instanceof ToolError)

@@ -14,18 +14,10 @@ export interface OAuthSettings {
   parameters: Record<string, string>
 }
 
-/**
- * The OAuth 2 scopes that the device flow requests if `oauth_scope` is not set. Most issuers return a refresh token only if
- * `offline_access` is requested.
- */
+/** Most issuers return a refresh token only if `offline_access` is requested. */
 const defaultDeviceScope = 'openid offline_access'
 
-/**
- * Parses the URL of an issuer.
- *
- * @throws ConfigError (78) if it is neither an HTTPS URL nor a loopback HTTP URL, or has userinfo, a query or a
- *   fragment
- */
+/** @throws ConfigError (78) unless the URL is HTTPS or loopback HTTP, without userinfo, a query or a fragment */
 export function parseIssuer({value, source, layer}: SourcedValue<string>): URL {
   const url = URL.canParse(value) ? new URL(value) : undefined
   const isSecure = url?.protocol === 'https:' || (url?.protocol === 'http:' && isLoopback(url.hostname))
@@ -34,10 +26,9 @@ export function parseIssuer({value, source, layer}: SourcedValue<string>): URL {
 }
 
 /**
- * Collects the OAuth settings for the `oauth_issuer` with the highest precedence. A source of settings, such as a profile,
- * that names a different issuer is skipped, so that a client secret is sent only to its own issuer.
+ * Collects the settings for the `oauth_issuer` with the highest precedence, or returns `undefined` if none is set. A
+ * layer that names a different issuer is skipped, so that a client secret is sent only to its own issuer.
  *
- * @returns `undefined` if no issuer is set
  * @throws ConfigError (78) if the issuer is invalid, or the client ID is missing
  */
 export function findOAuthSettings(allLayers: readonly SettingsLayer[]): OAuthSettings | undefined {

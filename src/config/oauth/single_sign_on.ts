@@ -35,11 +35,6 @@ export class SingleSignOn {
     this.#advice = `to log in, run: ${shellJoin(['rmqctl', ...(profile === undefined ? [] : ['--profile', profile]), 'login'])}`
   }
 
-  /**
-   * Creates the instance for the broker that the settings select.
-   *
-   * @param layers the sources of settings in order of precedence, from `readLayers`
-   */
   static async resolve(context: Context, layers: readonly SettingsLayer[]): Promise<SingleSignOn> {
     const urls = findUrls(layers).map(({address}) => address.url)
     const address: unknown[] = urls.map(({href}) => href).sort()
@@ -54,22 +49,14 @@ export class SingleSignOn {
     return new SingleSignOn(context, layers, address)
   }
 
-  /**
-   * Gets new tokens from the issuer, and stores them.
-   *
-   * @param onCode shows the URL and the code of the device flow to the user. It is not called if there is a client secret.
-   */
+  /** Gets and stores new tokens. Without a client secret, `onCode` shows the device flow's URL and code. */
   async logIn(onCode: (url: string, code: string) => void): Promise<StoredLogin> {
     const issuer = await this.#getIssuer()
     const response = await (this.#hasSecret ? issuer.authorizeClient() : issuer.authorizeDevice(onCode))
     return this.file.update(async () => this.#toStoredLogin(response))
   }
 
-  /**
-   * Removes the stored tokens, and then revokes the refresh token. A failed revocation causes only a warning.
-   *
-   * @returns whether any tokens were stored
-   */
+  /** Removes the tokens, and returns whether there were any. A failed revocation causes only a warning. */
   async logOut(): Promise<boolean> {
     const stored = await this.file.remove()
     if (stored?.refreshToken === undefined) return stored !== undefined
@@ -97,12 +84,7 @@ export class SingleSignOn {
     }, isRenewable)
   }
 
-  /**
-   * Returns the stored tokens, and renews them first if their `renewAt` time has passed. If none are stored but a
-   * client secret is set, it gets new tokens and does not store them.
-   *
-   * @param usedToken an access token to replace even if its renewal is not yet due
-   */
+  /** @param usedToken an access token to replace even if its renewal is not yet due */
   async #renew(usedToken: string | undefined): Promise<StoredLogin> {
     const isFresh = (login: StoredLogin) => login.accessToken !== usedToken && Date.now() < login.renewAt
     const stored = this.#select(await this.file.read())

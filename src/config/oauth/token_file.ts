@@ -11,10 +11,7 @@ import {locateXdgDirectory} from '../profiles.js'
 
 /** The OAuth 2 tokens that `rmqctl login` stores on disk. */
 export interface StoredLogin {
-  /**
-   * The broker's address, the issuer and the client ID at login, as JSON. The tokens are used only while the settings match
-   * them.
-   */
+  /** The address, issuer and client ID at login, as JSON. The tokens are used only while the settings match. */
   binding: string
   accessToken: string
   refreshToken?: string | undefined
@@ -22,10 +19,7 @@ export interface StoredLogin {
   renewAt: number
 }
 
-/**
- * How long to wait for another process that is renewing the tokens. A renewal normally takes two requests of at most 30
- * seconds each.
- */
+/** Another process may be renewing the tokens, which normally takes two requests of at most 30 seconds each. */
 const lockTimeoutMs = 65_000
 
 const locateDirectory = (env: NodeJS.ProcessEnv) =>
@@ -45,10 +39,7 @@ export class TokenFile {
   readonly path: string
   readonly #context: Context
 
-  /**
-   * @param owner what the tokens belong to, which is hashed into the file name: the configuration file and the name of the
-   *   profile, or else the address of the broker
-   */
+  /** @param owner the configuration file and the name of the profile, or else the address of the broker */
   constructor(context: Context, owner: readonly unknown[]) {
     this.#context = context
     const name = createHash('sha256').update(JSON.stringify(owner)).digest('hex').slice(0, 32)
@@ -65,10 +56,7 @@ export class TokenFile {
     return parse(text ?? '')
   }
 
-  /**
-   * Replaces the stored tokens with the result of `renew`. The file is locked meanwhile, since an issuer may accept a
-   * refresh token only once.
-   */
+  /** Replaces the tokens with the result of `renew`, under a lock: a refresh token may be accepted only once. */
   async update(renew: (current: StoredLogin | undefined) => Promise<StoredLogin>): Promise<StoredLogin> {
     let login: StoredLogin | undefined
     await this.#rewrite(async (text) => {
@@ -78,11 +66,7 @@ export class TokenFile {
     return login as StoredLogin
   }
 
-  /**
-   * Deletes the stored tokens. It first waits for any renewal in flight, which would write them again.
-   *
-   * @returns the removed login
-   */
+  /** Deletes and returns the login. It first waits for any renewal in flight, which would write it again. */
   async remove(): Promise<StoredLogin | undefined> {
     let login: StoredLogin | undefined
     const clear = async (text: string) => {

@@ -36,7 +36,6 @@ export function parseIni(text: string): IniDocument {
 }
 
 class IniParser {
-  /** The options parsed so far, by section and name. Each value is an array of lines, because it may span several. */
   readonly sections = new Map<string, Map<string, string[]>>()
   #currentSection: Map<string, string[]> | undefined
   /** The lines of the option that a continuation line would extend. There is none directly after a section header. */

@@ -57,32 +57,21 @@ export function convertV1Profile(section: ReadonlyMap<string, string>, location:
   return {flags, skipsHostnameCheck: getBoolean('ssl_disable_hostname_verification'), warnings}
 }
 
-/**
- * Parses the `port` of a profile.
- *
- * @throws ConfigError (78) if the port is invalid
- */
 function parsePort(text: string, location: ProfileLocation): number {
   if (/^\d{1,5}$/.test(text) && Number(text) > 0 && Number(text) < 65_536) return Number(text)
   throw new ConfigError(`${describeKey('port', location)} must be a port number.`)
 }
 
-/** Formats `host:port`, with an IPv6 address in brackets. */
 const joinHostAndPort = (host: string, port: number) =>
   `${host.includes(':') && !host.startsWith('[') ? `[${host}]` : host}:${port}`
 
-/** Returns a path prefix with a leading slash and no trailing slash, or '' for the root. */
 const normalizePrefix = (text: string) => text.replace(/^\/*/, '/').replace(/\/+$/, '')
 
-/** Resolves a path relative to the working directory, unless it is absent or empty. */
 const resolvePath = (text: string | undefined) => text && resolve(text)
 
 type BaseUri = {isTls: boolean} & Partial<Record<'host' | 'port' | 'username' | 'password', string | undefined>>
 
-/**
- * Splits a base URI without percent-decoding it. As in rabbitmqadmin, the path is ignored. Unlike in rabbitmqadmin,
- * https enables TLS.
- */
+/** Nothing is percent-decoded. As in rabbitmqadmin, the path is ignored. Unlike there, https enables TLS. */
 function parseBaseUri(uri: string | undefined, location: ProfileLocation, warnings: string[]): BaseUri {
   if (uri === undefined) return {isTls: false}
   const parts = /^(?:([a-z][a-z0-9+.-]*):)?\/\/(?:(.*)@)?(\[[^\]]*\]|[^:/?#@]*)(?::(\d+))?([/?#].*)?$/i.exec(uri)

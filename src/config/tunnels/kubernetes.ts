@@ -31,10 +31,7 @@ const describeKubectl = (source: string, timeout: number | undefined): TunnelPro
     /(namespaces|secrets|services) ".*" not found|context.* (does not exist|not found)|a service port|x509:/,
 })
 
-/**
- * The cache of kubectl's current context. rmqctl reads the context only once, so that `kubectl config use-context` cannot
- * redirect a running command to another cluster.
- */
+/** The context is read only once, so that `kubectl config use-context` cannot redirect a running command. */
 const currentContexts = new WeakMap<Io, Promise<string | undefined>>()
 
 /**
@@ -100,17 +97,13 @@ export class KubernetesCluster {
   readonly #context: Context
   readonly #target: KubernetesTarget
   readonly #program: TunnelProgram
-  /**
-   * The `kube_cluster` settings, which name the Kubernetes cluster that `contextName` must point to. A source of
-   * settings, such as a profile, with a different `kube_context` is skipped.
-   */
+  /** The `kube_cluster` settings, which name the cluster that `contextName` must point to. */
   readonly #pins: readonly SourcedValue<string>[]
 
   private constructor(
     context: Context,
     target: KubernetesTarget,
     layers: readonly SettingsLayer[],
-    /** The kubectl context. */
     readonly contextName: string | undefined,
   ) {
     this.#context = context
@@ -122,10 +115,9 @@ export class KubernetesCluster {
   }
 
   /**
-   * Returns the RabbitMQ cluster that the `kubernetes` setting names.
+   * Returns the cluster that the `kubernetes` setting names. `layers` must have that setting.
    *
-   * @param layers the result of `readLayers`, with a `kubernetes` setting
-   * @throws ConfigError (78) if kubectl's context leads to another Kubernetes cluster than the `kube_cluster` setting names
+   * @throws ConfigError (78) if kubectl's context leads to another Kubernetes cluster than `kube_cluster` names
    */
   static async resolve(context: Context, layers: readonly SettingsLayer[]): Promise<KubernetesCluster> {
     const target = findKubernetesTarget(layers) as KubernetesTarget
@@ -139,11 +131,7 @@ export class KubernetesCluster {
     return cluster
   }
 
-  /**
-   * Checks that kubectl's context still points to the Kubernetes cluster recorded in the `kube_cluster` setting, if any.
-   *
-   * @throws ConfigError (78) if the context points elsewhere, for example because another kubeconfig file reuses its name
-   */
+  /** The context may point elsewhere, for example because another kubeconfig file reuses its name. */
   async #assertPinnedCluster(): Promise<void> {
     if (this.#pins.length === 0) return
     const {source, timeout} = this.#program
@@ -156,10 +144,7 @@ export class KubernetesCluster {
       })
   }
 
-  /**
-   * Creates a `kubectl port-forward` tunnel to the cluster's Service, on the port of `url`. kubectl chooses one of the
-   * Service's pods each time the tunnel is opened.
-   */
+  /** Creates a tunnel to the Service, on the port of `url`. kubectl chooses a pod each time it is opened. */
   createTunnel(url: URL): Tunnel {
     const {namespace, service} = this.#target
     const label = this.contextName === undefined ? 'kubectl' : `kubectl, context ${this.contextName}`
@@ -181,11 +166,7 @@ export class KubernetesCluster {
     return Object.assign(new PortForward(this.#context, label, () => true, start), {isKubernetes: true})
   }
 
-  /**
-   * Reads the username and the password from the Secret of the cluster.
-   *
-   * @param username replaces the username in the Secret
-   */
+  /** Reads the credentials from the cluster's Secret. A given `username` replaces the one in it. */
   async readCredentials(username: string | undefined): Promise<Credentials> {
     const {namespace, secret, passwordKey} = this.#target
     const label = `the Secret ${namespace}/${secret}`
@@ -200,9 +181,8 @@ export class KubernetesCluster {
   }
 
   /**
-   * Returns the `kubectl exec` command line for the pod of a node, up to the `--` that precedes the program to run there.
-   * Only the pods behind the RabbitMQ cluster's Kubernetes Service are considered, because a namespace may hold other
-   * clusters.
+   * Returns the `kubectl exec` command line for the pod of a node, up to the `--`. Only the pods behind the Service are
+   * considered, because a namespace may hold other clusters.
    *
    * @param node the name of a pod, or of the node on it. It may be omitted if the Service has only one pod.
    * @throws UsageError (64) if `node` does not identify a pod
@@ -223,10 +203,7 @@ export class KubernetesCluster {
     return ['kubectl', ...this.#toArgs('exec', '--stdin', pod.metadata.name, ...container, '--')]
   }
 
-  /**
-   * Converts `POD` or `rabbit@POD` to the full name of the RabbitMQ node on that pod. Returns `node` unchanged if the
-   * cluster's Service has no such pod.
-   */
+  /** Converts `POD` or `rabbit@POD` to the full node name, or returns `node` if the Service has no such pod. */
   async qualifyPodName(node: string): Promise<string> {
     const pod = (await this.#listPods()).find(({metadata}) => metadata.name === toPodName(node))
     return pod ? readNodeName(pod) : node

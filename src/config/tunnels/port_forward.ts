@@ -12,10 +12,7 @@ export interface Forwarding {
   getPort(url: URL): number
 }
 
-/**
- * A tunnel that `ssh -L` or `kubectl port-forward` keeps open. The program is started on first use, restarted if the tunnel
- * has dropped, and stopped when the rmqctl command ends.
- */
+/** A tunnel through `ssh -L` or `kubectl port-forward`. The program starts on first use, and again if it drops. */
 export class PortForward implements Tunnel {
   readonly #start: () => Promise<Forwarding>
   #opening: Promise<Forwarding> | undefined

@@ -7,25 +7,15 @@ import {pluralize, toClause} from '../../lib/text.js'
 import type {Context} from '../../output/context.js'
 import {checkExecutable, spawnProgram, withoutOwnVariables} from '../executables.js'
 
-/** Describes ssh or kubectl: its name, its timeout, and the patterns that classify its error messages. */
 export interface TunnelProgram {
   name: string
   /** The flag, variable or profile key that makes rmqctl run ssh or kubectl, such as `--ssh`. Error messages name it. */
   source: string
-  /**
-   * How long to wait for ssh or kubectl to finish or to open its tunnel, in seconds. Default and maximum: 60, which leaves
-   * time for a password prompt.
-   */
+  /** How long to wait for the result or the tunnel, in seconds. The default and maximum, 60, allows for a prompt. */
   timeout: number | undefined
-  /**
-   * Matches a stderr line of ssh or kubectl that reports a refused login or a missing permission. rmqctl reports such a
-   * failure as LoginRefused (77).
-   */
+  /** Matches a line on stderr that reports a refused login or a missing permission, for LoginRefused (77). */
   denied: RegExp
-  /**
-   * Matches a stderr line of ssh or kubectl that reports a configuration error. rmqctl reports such a failure as
-   * ConfigError (78).
-   */
+  /** Matches a line on stderr that reports a configuration error, for ConfigError (78). */
   misconfigured: RegExp
 }
 
@@ -42,14 +32,9 @@ export interface RunOptions {
 }
 
 const maxTimeout = 60
-/**
- * How long `waitForOutput` waits before it shows the program's stderr on a terminal. By then, the program may be
- * waiting for the user.
- */
+/** After this time, the program may be waiting for the user, so its stderr is shown on a terminal. */
 const showOutputAfterMs = 2000
-/**
- * How long to wait for ssh or kubectl to exit after SIGTERM, and for its child processes to close the pipes they inherited.
- */
+/** How long to wait for an exit after SIGTERM, and for child processes to close the pipes they inherited. */
 const graceMs = 1000
 
 /**
@@ -77,7 +62,6 @@ export class ProgramRun {
   readonly #program: TunnelProgram
   readonly #options: RunOptions
   #stdout = ''
-  /** The latest lines that ssh or kubectl has written to stderr, each with its time of arrival. */
   #lines: Array<{text: string; atMs: number}> = []
   #onOutput: (() => void) | undefined
   #showsLines = false
@@ -112,9 +96,8 @@ export class ProgramRun {
   }
 
   /**
-   * Waits until stdout matches a pattern or, without one, until the program has succeeded.
+   * Returns stdout once it matches `pattern` or, without one, once the program has succeeded.
    *
-   * @returns stdout
    * @throws LoginRefused (77), ConfigError (78), TimedOut (75) or ToolError (69), with the program's own reason
    */
   async waitForOutput(pattern?: RegExp): Promise<string> {
@@ -144,15 +127,11 @@ export class ProgramRun {
     return this.#lines.find(({atMs}) => atMs >= startMs)?.text
   }
 
-  /**
-   * Sends SIGCONT to ssh or kubectl, in case it is suspended. While it is, its local port accepts connections but forwards
-   * nothing.
-   */
+  /** Sends SIGCONT. While the program is suspended, its local port accepts connections but forwards nothing. */
   resume(): void {
     if (process.platform !== 'win32') this.#child.kill('SIGCONT')
   }
 
-  /** Terminates the program, and waits until it has exited. */
   async stop(): Promise<void> {
     this.isRunning = false
     if (this.#child.stdin) this.#child.stdin.destroy()
@@ -193,11 +172,7 @@ export class ProgramRun {
     if (this.#showsLines) for (const {text} of this.#lines) io.notify(`${text}\n`)
   }
 
-  /**
-   * Creates the error for a failure of ssh or kubectl from the lines that it has written to stderr.
-   *
-   * @param seconds the timeout, if it has expired
-   */
+  /** @param seconds the timeout, if it has expired */
   #createError(seconds: number | undefined): ToolError {
     const {name, denied, misconfigured} = this.#program
     const summary = `${name} cannot ${this.#options.purpose}`
