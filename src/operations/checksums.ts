@@ -24,24 +24,16 @@ function withoutUndefined(value: unknown): Json {
   return Object.fromEntries(fields.map(([name, field]) => [name, withoutUndefined(field)]))
 }
 
-/**
- * A temporary user or policy that holds the checksums of a journal, the global parameter in which an operation records its
- * progress. Any policymaker can write a journal, and the checksums reveal a forged one. The user or policy is named after
- * the journal.
- */
+/** A temporary user or policy, named after a journal, that holds its checksums. */
 export interface ChecksumStore {
-  /**
-   * Returns the stored checksums, or an empty array if the user or policy that holds them is missing or not visible to the
-   * current user.
-   */
+  /** Returns the stored checksums, or none if the store is missing or not visible to the current user. */
   read(): Promise<string[]>
   write(checksums: readonly string[]): Promise<void>
 }
 
 /**
- * Creates a `ChecksumStore` that keeps checksums in the tags of a user without a password or permissions
- * (`/api/users/{name}`). Only administrators can change users, so nobody else can forge the stored progress (journal) of an
- * administrator's operation.
+ * Creates a store in the tags of a user without a password or permissions (`/api/users/{name}`), which only
+ * administrators can change.
  */
 export const createUserStore = (client: HttpClient, name: string): ChecksumStore & {remove(): Promise<void>} => ({
   read: async () => session.parseTags((await findIfVisible(users.get(client, name)))?.tags ?? []),
@@ -50,9 +42,8 @@ export const createUserStore = (client: HttpClient, name: string): ChecksumStore
 })
 
 /**
- * Creates a `ChecksumStore` that keeps checksums in the pattern of a policy that matches no queue
- * (`/api/policies/{vhost}`). Only users who can set policies in `vhost` can then forge an operation's stored progress
- * (journal). Use it for operations that change no other virtual host and need no administrator.
+ * Creates a store in the pattern of a policy that matches no queue (`/api/policies/{vhost}`), which the policymakers of
+ * `vhost` can change. Use it for operations that change no other virtual host and need no administrator.
  */
 export const createPolicyStore = (client: HttpClient, vhost: string, name: string): ChecksumStore => ({
   async read() {
@@ -73,15 +64,11 @@ const findIfVisible = <T>(request: Promise<T>): Promise<T | undefined> =>
   ignoreNotFound(request).catch((error) => (isForbidden(error) ? undefined : Promise.reject(error)))
 
 /**
- * Updates a journal (an operation's stored progress) and its checksum in an order that leaves a matching checksum on the
- * broker even if a request fails. Old checksums are removed, because a policymaker could otherwise restore an old version of
- * the journal.
+ * Updates a journal and its checksum in an order that leaves a matching checksum on the broker even if a request fails.
+ * It removes old checksums, because a policymaker could otherwise restore an old version of the journal.
  */
 export class ChecksumWriter {
-  /**
-   * The checksums of every version of the journal (an operation's stored progress) that the broker may hold. There are
-   * several during a write, and after a failed write, which may still have taken effect.
-   */
+  /** The checksums of every version that the broker may hold: several during a write, and after a failed one. */
   #candidates: string[]
   #lastStored: string | undefined
 
@@ -90,10 +77,7 @@ export class ChecksumWriter {
     this.#candidates = initial === undefined ? [] : [initial]
   }
 
-  /**
-   * Saves a new version of an operation's stored progress (journal). It adds the version's `checksum` to `store`, calls
-   * `writeJournal`, and then removes the checksums of older versions. Calls must not overlap.
-   */
+  /** Saves a new version of the journal. Calls must not overlap. */
   async write(store: ChecksumStore, checksum: string, writeJournal: () => Promise<unknown>): Promise<void> {
     await this.#store(store, [...new Set([...this.#candidates, checksum])])
     await writeJournal()

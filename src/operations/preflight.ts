@@ -20,8 +20,8 @@ import {describeMissing, type FeatureName, seriesOf} from '../model/capabilities
 export type AccessLevel = 'administrator' | 'policymaker' | 'management'
 
 /**
- * A permission that an operation needs on a queue or an exchange. Even an administrator needs it for requests that the API
- * performs as an AMQP client, such as publishing.
+ * A permission on a queue or an exchange. Even an administrator needs it for requests that the API performs as an AMQP
+ * client, such as publishing.
  */
 export interface ResourceAccess {
   vhost: string
@@ -35,33 +35,24 @@ export interface Requirements {
   purpose: string
   features?: readonly FeatureName[]
   tag?: AccessLevel
-  /**
-   * The permissions on queues and exchanges that the operation needs. They are checked only if rmqctl logs in as an
-   * administrator from the broker's internal user database. Other users cannot read their permissions through the API.
-   */
+  /** These are checked only for an internal administrator, because other users cannot read their permissions. */
   permissions?: readonly ResourceAccess[]
   /** The virtual hosts that the operation creates and then fills. */
   newVhosts?: readonly string[]
-  /** The permissions that the operation will grant to the current user before it needs them. They count as already granted. */
+  /** The permissions that the operation grants to the current user before it needs them. */
   plannedGrants?: readonly permissions.Grant[]
   plugins?: readonly plugins.RequiredPlugin[]
   /** Whether management statistics must be enabled, as they must for the API to list consumers and channels. */
   needsStatistics?: boolean
   /** Whether the operation creates replicated objects, for which a majority of the nodes must be in service. */
   needsMajority?: boolean
-  /**
-   * Whether all nodes must run the same release series, because the operation relies on defaults that differ between series,
-   * such as the delivery limit.
-   */
+  /** Whether all nodes must run the same release series, because defaults such as the delivery limit differ. */
   needsOneVersion?: boolean
   /** Whether the operation publishes messages, which a resource alarm would block. */
   publishes?: boolean
   /** How many queues the operation adds at most, by virtual host. */
   additionalQueues?: ReadonlyMap<string, number>
-  /**
-   * The virtual host limits that the operation will set before it adds queues. `additionalQueues` is checked against these
-   * instead of the current limits.
-   */
+  /** The limits that the operation sets before it adds queues, against which `additionalQueues` is checked. */
   raisedLimits?: ReadonlyMap<string, limits.Limits>
   /** The users whose connections the operation closes and blocks. */
   blockedUsers?: readonly string[]
@@ -92,7 +83,6 @@ export async function assertRequirements(client: HttpClient, requirements: Requi
   if (unmet) throw new ToolError(unmet.text, unmet.exit)
 }
 
-/** Runs the checks concurrently, and returns the first unmet requirement in their order, or `undefined`. */
 async function findUnmet(client: HttpClient, requirements: Requirements, selectedChecks = checks) {
   const results = selectedChecks.map(([check, exit]) => ({result: check(client, requirements), exit}))
   await Promise.allSettled(results.map(({result}) => result))
@@ -194,10 +184,7 @@ const checkStatistics: Check = async (client, {purpose, needsStatistics}) =>
     ? `rmqctl must list clients to ${purpose}, but ${statisticsDisabledReason}`
     : undefined
 
-/**
- * If `needsMajority` is set, checks that most nodes are running and not drained. It always passes for users without the
- * monitoring tag, who cannot see nodes; they get the broker's error during the operation instead.
- */
+/** Always passes without the monitoring tag, which is needed to see nodes. The broker reports the error later. */
 const checkNodes: Check = async (client, {purpose, needsMajority}) => {
   if (!needsMajority) return undefined
   const members = (await nodes.listStates(client)) ?? []
@@ -223,11 +210,7 @@ const checkAlarms: Check = async (client, {purpose, publishes}) => {
   )
 }
 
-/**
- * Checks that `max-queues` leaves room for the additional queues.
- *
- * @see https://www.rabbitmq.com/docs/vhosts#limits
- */
+/** @see https://www.rabbitmq.com/docs/vhosts#limits */
 const checkQueueLimits: Check = async (client, {purpose, additionalQueues, raisedLimits}) => {
   const vhosts = [...(additionalQueues?.keys() ?? [])]
   const vhostLimits = await limits.listForVhosts(client, vhosts).catch(ignoreStatus(401, 403))
@@ -242,10 +225,7 @@ const checkQueueLimits: Check = async (client, {purpose, additionalQueues, raise
   return undefined
 }
 
-/**
- * Checks that all `blockedUsers` are in the broker's internal user database. rmqctl keeps a user from connecting by setting
- * its connection limit to 0, and only internal users can have limits.
- */
+/** rmqctl blocks a user with a connection limit of 0, and only internal users can have limits. */
 const checkBlockedUsers: Check = async (client, {blockedUsers = []}) => {
   for (const name of blockedUsers)
     if (!(await users.exists(client, name)))

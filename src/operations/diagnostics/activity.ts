@@ -29,8 +29,8 @@ export async function addActivity(client: HttpClient, snapshot: Snapshot, queueN
 const maxLeaderChecks = 50
 
 /**
- * Lists the quorum queues whose replicas are all running, but that have no messages or consumers to prove a leader. Lists
- * none if the cluster is so large that it is read one virtual host at a time, since the requests would add up.
+ * Messages or consumers prove that a queue has a leader. A cluster so large that it is read one virtual host at a time
+ * is not checked, since the requests would add up.
  */
 function listLeaderCheckCandidates({queues, isSplit}: Snapshot, queueName?: string): QueueSnapshot[] {
   if (isSplit) return []
@@ -42,14 +42,8 @@ function listLeaderCheckCandidates({queues, isSplit}: Snapshot, queueName?: stri
 }
 
 /**
- * Adds recent statistics samples to a snapshot, for the `doctor` rules. Samples are fetched for stalled channels, for
- * queues that have messages or may lose them, and for the dead-letter queues of those queues. Streams and unavailable
- * queues are skipped.
- *
- * If a sampled queue has been deleted meanwhile, it is removed from the snapshot. Otherwise the rules would take it
- * for a queue without consumers and bindings.
- *
- * @param queueName fetches queue samples only for this queue and its dead-letter queues
+ * A sampled queue that has been deleted meanwhile is removed from the snapshot. Otherwise the rules would take it for a
+ * queue without consumers and bindings.
  */
 async function addHistories(client: HttpClient, snapshot: Snapshot, queueName?: string): Promise<Snapshot> {
   if (snapshot.lacksStatistics) return snapshot
@@ -91,10 +85,7 @@ export const sumRecentIncreases = (details: MetricDetails | undefined): number =
 export const isReceiving = ({message_stats: stats}: QueueSnapshot): boolean =>
   sumRecentIncreases(stats?.publish_details) > 0
 
-/**
- * Whether a counter shows ongoing activity, by increasing in at least three sampling intervals. Two would not suffice,
- * because a single burst can span two intervals.
- */
+/** Whether a counter has increased in at least three sampling intervals. A single burst can span two. */
 export const isSustained = (increases: readonly number[]): boolean =>
   increases.filter((increase) => increase > 0).length >= 3
 
@@ -108,10 +99,7 @@ export const maxUsualDelayMs = 3_600_000
 export const hasHadConsumer = ({message_stats: stats}: QueueSnapshot): boolean =>
   Boolean(stats?.deliver || stats?.deliver_no_ack)
 
-/**
- * Whether the statistics of a queue show that `basic.get` has removed any messages. Peeking at messages requeues them,
- * and does not count.
- */
+/** Whether the statistics of a queue show that `basic.get` has removed any messages. A peek does not count. */
 export const hasBeenDrainedByPolling = ({message_stats: stats}: QueueSnapshot): boolean =>
   Boolean(stats?.get_no_ack || (stats?.get && stats.ack && !stats.deliver))
 
@@ -132,9 +120,8 @@ export function isConsumed(cluster: ClusterView, queue: QueueSnapshot): boolean 
 }
 
 /**
- * Whether a worker seems to have stopped polling a queue: no message is unacknowledged, and `basic.get` was called in
- * three consecutive sampling intervals and then not for at least ten seconds. A scheduled job, which polls briefly and
- * then pauses, does not match.
+ * Whether a worker that polled for three consecutive intervals has not done so for at least ten seconds. A scheduled
+ * job, which polls briefly and then pauses, does not match.
  */
 function hasPollingStopped({message_stats: stats, messages_unacknowledged: heldCount}: QueueSnapshot): boolean {
   if (heldCount) return false

@@ -28,14 +28,9 @@ export class ClusterView {
   readonly #policies = new Map<string, PolicyRules>()
   readonly #groups = new Map<object, Map<string, object[]>>()
   #pollingChannels: ChannelSnapshot[] | undefined
-  /** The consumers of each queue. */
   readonly #consumers: Map<string, Snapshot['consumers'][number][]>
 
-  /**
-   * Indexes a snapshot.
-   *
-   * @param queues the queues that rules check
-   */
+  /** @param queues the queues that rules check */
   constructor(
     readonly snapshot: Snapshot,
     readonly queues: readonly QueueSnapshot[] = snapshot.queues,
@@ -89,9 +84,7 @@ export class ClusterView {
     return this.findApplications(channels.map(({connection_details: connection}) => connection?.name))
   }
 
-  /**
-   * Returns the applications that consume from any of these queues. The broker does not report who publishes to them.
-   */
+  /** Returns the applications that consume from these queues. The broker does not report who publishes to them. */
   findConsumingApplications(queues: readonly ResourceRef[]): ClientApplication[] {
     const consumers = queues.flatMap((queue) => this.findConsumers(queue))
     return this.findApplications(consumers.map(({channel_details: channel}) => channel.connection_name))
@@ -115,10 +108,7 @@ export class ClusterView {
     return this.deadLetterRoute(queue)?.queues.flatMap((name) => this.findQueue({vhost: queue.vhost, name}) ?? []) ?? []
   }
 
-  /**
-   * Returns the queues that get the expired messages of a delay queue only if the publisher has added routing keys in a
-   * `CC` header. Empty if `queue` is not a delay queue.
-   */
+  /** Returns the queues that get the expired messages of a delay queue only through routing keys in a `CC` header. */
   findCcQueues(queue: QueueSnapshot): QueueSnapshot[] {
     const names = this.retention(queue).isDelayQueue ? this.deadLetterRoute(queue)?.ccQueues : undefined
     return names?.flatMap((name) => this.findQueue({vhost: queue.vhost, name}) ?? []) ?? []
@@ -161,10 +151,7 @@ export class ClusterView {
     return this.state(queue.vhost).retention(queue.name)
   }
 
-  /**
-   * Finds the policy and the operator policy that apply to a queue, by matching the patterns of those in the snapshot. If
-   * rmqctl cannot evaluate a pattern, it uses the policies that the broker reports for the queue instead.
-   */
+  /** Finds the policies of a queue by their patterns or, if one cannot be evaluated, as the broker reports them. */
   resolvePolicy(queue: QueueSnapshot): EffectivePolicy {
     const target = {queue: queue.name, type: queue.type, reported: queue.policy}
     const rules = this.policyRules(queue.vhost)

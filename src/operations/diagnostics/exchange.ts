@@ -17,10 +17,7 @@ export interface ExchangeDescription {
   /** Whether messages with the given routing key and headers reach at least one queue. */
   routed: Certainty
   routes: Route[]
-  /**
-   * The queues that may receive the messages, sorted by name. `outage` says why a queue is unavailable, such as
-   * `is down on node rabbit@mq3`.
-   */
+  /** The possible receivers, sorted by name. `outage` is a phrase such as `is down on node rabbit@mq3`. */
   queues: {name: string; routed: Certainty; outage: string | undefined}[]
 }
 

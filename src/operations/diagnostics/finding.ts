@@ -58,7 +58,6 @@ export interface Finding {
   /** The kind of problem, as one word. */
   category: FindingCategory
   severity: Severity
-  /** The name of the rule that reported the finding. */
   rule: string
   /** The problem, as a clause that follows the names of the objects. If there are no objects, it stands alone. */
   message: string
@@ -89,22 +88,14 @@ export interface DiagnosticRule<Input> {
   find(input: Input): RuleFinding[]
 }
 
-/**
- * What a rule reports. `runRules` adds the category, the name of the rule and, by default, the severity of the rule or
- * its category.
- */
+/** What a rule reports, which `runRules` completes to a `Finding`. */
 export type RuleFinding = Pick<Finding, 'message' | 'objects' | 'command'> &
   Partial<Pick<Finding, 'clients' | 'severity'>> & {
     /** Rebuilds the finding for a subset of its objects, so that `--ignore` can hide the others. */
     restrictTo?: (isKept: (name: string) => boolean) => RuleFinding
   }
 
-/**
- * Builds a finding about several objects that can be split if `--ignore` names only some of them.
- *
- * @param describe builds the finding for any subset of `items`. To split the finding, `runRules` calls it once for the
- *   ignored objects and once for the others.
- */
+/** Builds a finding that `--ignore` can split. `describe` must accept any subset of `items`. */
 export const divisibleFinding = <T extends {name: string}>(
   items: T[],
   describe: (items: T[]) => RuleFinding,
@@ -113,19 +104,11 @@ export const divisibleFinding = <T extends {name: string}>(
 /** Whether the user ignores a rule for the object with this name or, without a name, altogether. */
 export type IgnoreTest = (rule: string, name?: string) => boolean
 
-/**
- * Whether `--ignore` hides a `Finding`: its rule is ignored either altogether, or for every object that the finding is
- * about.
- */
+/** Whether `--ignore` hides a finding: its rule is ignored either altogether, or for all of its objects. */
 export const isIgnoredFinding = ({rule, objects}: Finding, ignores: IgnoreTest): boolean =>
   objects.length === 0 ? ignores(rule) : objects.every(({name}) => ignores(rule, name))
 
-/**
- * Runs rules and returns their findings in rule order.
- *
- * @param ignores tells which objects the user ignores. In a `divisibleFinding`, they are split off into a separate
- *   finding, which the caller can omit.
- */
+/** Returns the findings in rule order. Ignored objects of a `divisibleFinding` get a finding of their own. */
 export const runRules = <Input>(
   rules: readonly DiagnosticRule<Input>[],
   input: Input,
@@ -149,10 +132,7 @@ function splitFinding(finding: RuleFinding, isIgnored: (name: string) => boolean
   return isMixed && restrictTo ? [restrictTo((name) => !isIgnored(name)), restrictTo(isIgnored)] : [finding]
 }
 
-/**
- * Merges the findings of a cluster that was checked one virtual host at a time, and sorts them by rule. Duplicates, such as
- * the same alarm found for each virtual host, become one `Finding` that combines their `clients`.
- */
+/** Merges the findings of a cluster that was checked one virtual host at a time, without duplicates, in rule order. */
 export function mergeFindings(parts: readonly Finding[][], rules: readonly {name: string}[]): Finding[] {
   if (parts.length === 1) return parts.flat()
   const rank = ({rule}: Finding) => rules.findIndex(({name}) => name === rule)
@@ -174,10 +154,7 @@ export const isError = ({severity}: Finding): boolean => severity === 'error'
 export const prependCommandFlags = (findings: readonly Finding[], flags: readonly string[]): Finding[] =>
   findings.map((finding) => (finding.command ? {...finding, command: [...flags, ...finding.command]} : finding))
 
-/**
- * Groups objects by virtual host, and returns a finding for each group. Objects that have no virtual host, such as nodes,
- * share one finding.
- */
+/** Returns a finding for the objects of each virtual host. Those without one, such as nodes, share a finding. */
 export const findingsByVhost = <T extends {vhost?: string; name: string}>(
   kind: FindingSubject['kind'],
   objects: readonly T[],

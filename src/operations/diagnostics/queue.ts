@@ -19,16 +19,10 @@ export interface QueueDescription {
   queue: QueueDetails
   /** Whether the queue's consumers are known, which requires a running queue and statistics. */
   hasKnownActivity: boolean
-  /**
-   * Whether the queue's message rates are known. A missing rate then means 0: the broker omits events that have not
-   * occurred.
-   */
+  /** Whether rates are known. A missing rate then means 0: the broker omits events that have not occurred. */
   hasKnownRates: boolean
   retention: Retention
-  /**
-   * The change in queue length over the last minute, in messages per second. Negative if the queue is shrinking;
-   * `undefined` without samples.
-   */
+  /** The change in queue length over the last minute, in messages per second; `undefined` without samples. */
   growth: number | undefined
   policy: string | undefined
   operatorPolicy: string | undefined
@@ -49,10 +43,7 @@ export interface ConsumerDescription {
   held: number | undefined
 }
 
-/**
- * Builds the result of `describe_queue` from a snapshot: the queue's policies, limits, consumers and problems. Sends no
- * requests.
- */
+/** Builds the result of `describe_queue` from a snapshot, without sending requests. */
 export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueDescription {
   const {vhost, name, type} = details
   const hasKnownActivity = isAvailable(details) && !snapshot.lacksStatistics

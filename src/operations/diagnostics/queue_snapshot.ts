@@ -24,11 +24,9 @@ import {noConsumerRule} from './health/backlog.js'
 class NeedsFullSnapshot extends Error {}
 
 /**
- * Reads the data for diagnosing one queue, including recent statistics. Usually the snapshot has only the queue, its
- * dead-letter route and its clients. The whole virtual host is read if that is insufficient or impractical, for example
- * if the route has more than `maxNamedObjects` queues.
+ * Reads the data for diagnosing one queue: usually only the queue, its dead-letter route and its clients, but the whole
+ * virtual host if that is insufficient or impractical. Returns `undefined` if the queue does not exist.
  *
- * @returns `undefined` if the queue does not exist
  * @throws the errors of `findDetails`
  */
 export async function takeQueueSnapshot(
@@ -54,7 +52,6 @@ export async function takeQueueSnapshot(
   }
 }
 
-/** Reads the nodes, and the policies of a virtual host. */
 async function takeBaseSnapshot(client: HttpClient, vhost: string): Promise<Snapshot> {
   const hidden: string[] = []
   const list = createSnapshotLists(client, vhost, hidden)
@@ -151,11 +148,6 @@ async function takePartialSnapshot(client: HttpClient, base: Snapshot, subject: 
   return {...snapshot, hidden: [...new Set(hidden)].sort()}
 }
 
-/**
- * Adds names to a set, and returns those that were new.
- *
- * @throws NeedsFullSnapshot if there are now too many objects to fetch one by one
- */
 function markRequested(requested: Set<string>, names: readonly string[]): string[] {
   const newNames = [...new Set(names)].filter((name) => !requested.has(name))
   for (const name of newNames) requested.add(name)

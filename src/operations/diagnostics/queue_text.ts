@@ -133,10 +133,7 @@ function toConsumerEntry({consumer, client, held: unackedCount}: ConsumerDescrip
   return [client ? formatApplication(client) : 'unknown', details.filter(Boolean).join(', ')]
 }
 
-/**
- * Formats the number of unacknowledged messages for a consumer. The broker reports it only for the whole channel. A
- * number above the consumer's prefetch limit is therefore labelled "on its channel".
- */
+/** The broker reports the number of unacknowledged messages only for the whole channel. */
 function formatUnacked(unackedCount: number, prefetchCount: number): string {
   if (prefetchCount === 0) return `${formatCount(unackedCount)} unacknowledged`
   return unackedCount > prefetchCount

@@ -10,10 +10,7 @@ import type {Output} from '../../output/io.js'
 import {escapeLineForTerminal, wrapLine} from '../../output/terminal.js'
 import {type Finding, type FindingSubject, isError, type Severity} from './finding.js'
 
-/**
- * The most findings per rule, and applications per finding, shown without `--verbose`. It also limits the object names
- * in a finding, even with `--verbose`.
- */
+/** The most names in a finding and, without `--verbose`, the most findings per rule and applications per finding. */
 const maxListed = 5
 
 export interface FindingStyle {
@@ -33,10 +30,7 @@ export const createFindingStyle = (stream: Output, isVerbose: boolean): FindingS
   isVerbose,
 })
 
-/**
- * Formats findings as human-readable lines: the category, the objects and the problem, followed by the affected
- * applications and the suggested command.
- */
+/** Formats findings as human-readable lines, each with its affected applications and suggested command. */
 export function formatFindings(findings: readonly Finding[], style: FindingStyle): string[] {
   const categoryWidth = Math.max(0, ...findings.map(({category}) => category.length)) + 2
   const indent = ' '.repeat(categoryWidth)

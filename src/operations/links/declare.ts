@@ -29,12 +29,11 @@ export interface LinkKind {
   plugin: RequiredPlugin
   /** The values that the broker uses for absent keys. */
   defaults: JsonObject
-  /** Maps the old names of keys in the definition of a shovel or an upstream to the names that RabbitMQ uses now. */
+  /** Maps the old names of keys to the current ones. */
   renamedKeys?: Readonly<Record<string, string>>
   /**
-   * Returns how declaring the shovel or federation upstream may lose messages, as a clause, or `undefined`.
+   * Returns the risk of declaring the link over any existing `liveValue`, as a clause, or `undefined`.
    *
-   * @param liveValue the value of the existing link, if there is one
    * @throws ToolError if it cannot work, for example because a shovel's queue does not exist
    */
   check(client: HttpClient, link: Link, liveValue: JsonObject | undefined): Promise<string | undefined>
@@ -83,12 +82,7 @@ export async function declareLink(
   }
 }
 
-/**
- * Checks whether a shovel or a federation upstream may be declared.
- *
- * @throws AlreadyApplied if an equivalent one exists; ToolError if it would overwrite a different one without --replace, or
- *   may lose messages without --allow-data-loss
- */
+/** @throws AlreadyApplied if an equivalent link exists */
 async function checkDeclaration(
   client: HttpClient,
   kind: LinkKind,

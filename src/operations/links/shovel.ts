@@ -44,10 +44,7 @@ export const shovel: LinkKind = {
   },
 }
 
-/**
- * Checks that the local queue or exchange at one end of a shovel exists and can be used. The shovel would create a
- * missing queue, so that a typo would go unnoticed.
- */
+/** The shovel would create a missing queue, so that a typo would go unnoticed. */
 async function assertUsable(client: HttpClient, {localVhost: vhost, queue, exchange, key}: End, side: 'src' | 'dest') {
   if (vhost === undefined) return
   if (queue !== undefined && !(await queues.exists(client, vhost, queue)))
@@ -63,10 +60,7 @@ async function assertUsable(client: HttpClient, {localVhost: vhost, queue, excha
     throw new ToolError(`exchange '${exchange}' is internal, so a shovel cannot publish to it.`, 'dataError')
 }
 
-/**
- * Checks that no message returns to a shovel's source, directly or through the other dynamic shovels that the user can
- * see.
- */
+/** Checks that no message returns to a shovel's source, directly or through other visible dynamic shovels. */
 async function assertNoLoop(client: HttpClient, link: Link): Promise<void> {
   const others = (await parameters.list(client, undefined, 'shovel'))
     .filter(({vhost, name}) => !(vhost === link.vhost && name === link.name))

@@ -2,12 +2,7 @@ import {describeRisk} from '../../model/risks/risk.js'
 import {fetchUpstreamRisks} from '../state/risks.js'
 import type {LinkKind} from './declare.js'
 
-/**
- * Describes federation upstreams for the code that they share with shovels: the plugin, the default settings and the
- * check for message loss.
- *
- * @see https://www.rabbitmq.com/docs/federation-reference#upstreams
- */
+/** The defaults and checks of an upstream. @see https://www.rabbitmq.com/docs/federation-reference#upstreams */
 export const upstream: LinkKind = {
   noun: 'federation upstream',
   component: 'federation-upstream',

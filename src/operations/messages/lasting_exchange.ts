@@ -14,17 +14,15 @@ import {
 } from '../../model/lasting_exchanges.js'
 import type {ResourceRef} from '../state/counts.js'
 
-/** A queue, and the exchange through which it gets moved messages. */
+/** A queue and its lasting exchange. */
 export interface Delivery {
   queue: string
   exchange: string
-  /** Whether the exchange already exists. */
   exists?: boolean
 }
 
 /**
- * Chooses the name of the exchange through which a queue receives moved messages, normally `QUEUE.rmqctl`. Changes nothing:
- * `GET /api/exchanges/{vhost}/{name}` and `…/bindings/source`.
+ * Chooses the name of a queue's lasting exchange: `GET /api/exchanges/{vhost}/{name}` and `…/bindings/source`.
  *
  * @throws ToolError (65) if every possible name is taken by a different exchange
  */
@@ -46,11 +44,7 @@ export async function chooseLastingExchange(
   return {name: unusedName, exists: false}
 }
 
-/**
- * Chooses, from a loaded topology, the exchange through which each queue receives moved messages, normally `QUEUE.rmqctl`.
- *
- * @throws ToolError (65) if every possible name is taken by a different exchange
- */
+/** Chooses the lasting exchange of each queue from a loaded topology. @throws as `chooseLastingExchange` does */
 export function planDeliveries(topology: ExchangeTopology, queues: readonly string[]): Delivery[] {
   const choose = createLastingChooser(topology)
   const existing = new Set(topology.exchanges.map(({name}) => name))
@@ -67,7 +61,7 @@ const createTakenError = (queue: string) =>
     'dataError',
   )
 
-/** Returns the binding of a queue to the exchange through which it receives moved messages. */
+/** Returns the binding of a queue to its lasting exchange. */
 export const toLastingBinding = ({vhost, name}: ResourceRef, exchange: string): bindings.BindingIdentity => ({
   vhost,
   source: exchange,
@@ -78,8 +72,7 @@ export const toLastingBinding = ({vhost, name}: ResourceRef, exchange: string): 
 })
 
 /**
- * Declares and binds the exchange through which a queue receives moved messages, and returns its name, normally
- * `QUEUE.rmqctl`. It lasts as long as the queue. Idempotent. Call `describeLastingExchanges` at the end of the command.
+ * Declares and binds a queue's lasting exchange, and returns its name. Call `describeLastingExchanges` at the end.
  *
  * @throws ToolError (65) as `chooseLastingExchange` does, (77) if the user may not declare or bind it
  */
@@ -103,10 +96,7 @@ const formatNames = (names: readonly string[]) =>
     5,
   )
 
-/**
- * Returns a note, without a full stop, on the `QUEUE.rmqctl` exchanges that `client` has created since the last call. The
- * array is empty if there are none.
- */
+/** Returns a note, without a full stop, on the lasting exchanges created since the last call, if any. */
 export function describeLastingExchanges(client: HttpClient): string[] {
   const names = [...new Set(client.changes.lastingExchanges.splice(0))].sort()
   if (names.length === 0) return []
@@ -115,9 +105,8 @@ export function describeLastingExchanges(client: HttpClient): string[] {
 }
 
 /**
- * Returns a warning, without a full stop, for each user who can read a destination queue but lacks write permission on its
- * `QUEUE.rmqctl` exchange. Clients such as Celery publish retries to the exchange that a message came through, so those
- * retries would be lost. Users without any write permission are skipped, since they never publish.
+ * Returns a warning, without a full stop, for each user who may read a queue but not write to its lasting exchange, to
+ * which clients such as Celery publish retries. Users without any write permission never publish, and are skipped.
  */
 export function describeDeniedConsumers(
   grants: readonly Pick<permissions.Grant, 'vhost' | 'user' | 'read' | 'write'>[],
@@ -140,9 +129,8 @@ export function describeDeniedConsumers(
 }
 
 /**
- * Returns warnings about consumers that lack permission to republish moved messages to the exchange through which the
- * messages arrived: `GET /api/vhosts/{vhost}/permissions`. Only administrators can list permissions, so other users get
- * a general warning, for new exchanges only.
+ * Returns the warnings of `describeDeniedConsumers`: `GET /api/vhosts/{vhost}/permissions`. Only administrators can
+ * list permissions, so other users get a general warning, for new exchanges only.
  */
 export async function listPermissionWarnings(
   client: HttpClient,
@@ -159,11 +147,7 @@ export async function listPermissionWarnings(
   ]
 }
 
-/**
- * Warns of users who can consume from a queue, but lack write permission on the exchange through which moved messages
- * arrive (`QUEUE.rmqctl`). Retries that they publish to that exchange, as Celery does, would be lost. Without the
- * administrator tag, prints a general warning if the exchange is new. Changes nothing.
- */
+/** Prints the warnings of `listPermissionWarnings` for one queue. */
 export async function warnOfDeniedConsumers(client: HttpClient, queue: ResourceRef): Promise<void> {
   const {name: exchange, exists} = await chooseLastingExchange(client, queue)
   const deliveries = [{queue: queue.name, exchange, exists}]

@@ -21,39 +21,24 @@ import {
 } from './move/delivery_limit.js'
 import {withRouteCleanup} from './move/errors.js'
 
-// A peek fetches messages and requeues them. A quorum queue drops those that are at its delivery limit. RabbitMQ 4.3
-// does not count requeues, but still drops them if the request is aborted, or fetches more than about 30 messages.
+// A quorum queue drops peeked messages that are at its delivery limit. RabbitMQ 4.3 does not count requeues, but still
+// drops them if the request is aborted, or fetches more than about 30 messages.
 
-/**
- * A wrapper that runs `request`, which fetches and requeues messages. If the `PeekPlan` has a temporary policy that
- * raises the queue's delivery limit, the wrapper sets that policy first.
- */
+/** Runs a `request` that peeks, after setting the temporary policy of the `PeekPlan`, if it has one. */
 export type Peek = <T>(request: () => Promise<T>) => Promise<T>
 
-/**
- * How many messages one request can fetch and requeue without the requeue counting towards a quorum queue's delivery limit,
- * from RabbitMQ 4.3 (seen on 4.3.6).
- */
+/** The largest peek that does not count towards the delivery limit from RabbitMQ 4.3 (seen on 4.3.6). */
 const smallPeekCount = 30
 
-/** How fetching and requeuing messages (a peek) affects their order and their delivery limit in one queue. */
+/** How a peek affects the order and the delivery limit of a queue's messages. */
 export interface PeekPlan extends DeliveryLimitPlan {
-  /**
-   * The queue's delivery limit before rmqctl raises it: the lowest if several policies may apply, and `Infinity` if there is
-   * none.
-   */
+  /** The delivery limit before rmqctl raises it: the lowest if several policies may apply, `Infinity` for none. */
   limit: number
   /** How many messages at the head of the queue a peek can requeue without raising their delivery count. */
   uncounted: number
-  /**
-   * The most messages that one request may fetch and requeue without `--allow-data-loss`. It is finite only if the queue may
-   * drop messages at its delivery limit.
-   */
+  /** The largest peek without `--allow-data-loss`. It is finite only if the queue may drop messages at its limit. */
   maxCount: number
-  /**
-   * The dead-letter queues that keep the messages which exceed the delivery limit. Filled only if rmqctl cannot raise the
-   * limit.
-   */
+  /** The queues that keep the messages which exceed the limit. Empty if rmqctl can raise the limit. */
   deadLetterQueues: readonly string[]
   /**
    * How fetching and requeuing messages changes their order in a quorum queue; `undefined` if the order is kept.
@@ -66,7 +51,7 @@ export interface PeekPlan extends DeliveryLimitPlan {
   hasRetryDelay?: boolean
 }
 
-/** The `PeekPlan` for a queue that has no delivery limit and keeps requeued messages in order, such as a classic queue. */
+/** The plan for a queue without a delivery limit that keeps its order, such as a classic queue. */
 export const plainPeek: PeekPlan = {
   limit: Number.POSITIVE_INFINITY,
   uncounted: 0,
@@ -75,11 +60,9 @@ export const plainPeek: PeekPlan = {
 }
 
 /**
- * Determines how to keep a queue from dropping messages at its delivery limit when they are fetched and requeued.
- * Changes nothing.
+ * Determines how to keep a peek from dropping messages at the delivery limit. Changes nothing.
  *
- * @param minCount how many messages the caller wants per peek. If that many are allowed only with a dead-letter
- *   queue (see `PeekPlan.maxCount`), the room in the dead-letter queues is measured, which can take seconds.
+ * @param minCount the wanted size of a peek. If it needs a dead-letter queue, measuring that can take seconds.
  * @param isRemoval whether the peeked messages are removed next, so that they must not be delayed
  */
 export async function planPeek(client: HttpClient, queue: Queue, minCount = 0, isRemoval = false): Promise<PeekPlan> {
@@ -106,10 +89,7 @@ export async function planPeek(client: HttpClient, queue: Queue, minCount = 0, i
   return deadLetterQueues.length > 0 ? {...plan, deadLetterQueues} : {...plan, maxCount}
 }
 
-/**
- * Returns the delayed retry that a peek at `count` messages can trigger, if any. A requeue that counts as a
- * delivery is a failure to the queue.
- */
+/** Returns the delayed retry that a peek at `count` messages can trigger, as any counted requeue does. */
 export const findPeekDelay = ({retryDelay, uncounted}: PeekPlan, count: number): RetryDelay | undefined =>
   retryDelay?.includesNacks || count > uncounted ? retryDelay : undefined
 
@@ -132,19 +112,15 @@ export const countRequeues = (message: ReceivedMessage): number =>
 export const selectExceeded = ({risk, limit, uncounted}: PeekPlan, peeked: readonly ReceivedMessage[]) =>
   risk ? peeked.slice(uncounted).filter((message) => countRequeues(message) >= limit) : []
 
-/**
- * Whether messages may still be unacknowledged after a peek (fetch and requeue) has failed with `error`. If the broker
- * has responded, it has already requeued them. If the request was abandoned, it may hold them indefinitely.
- */
+/** A broker that has responded has requeued the messages. After an abandoned request, it may hold them indefinitely. */
 function mayHoldMessages(error: unknown): boolean {
   if (!(error instanceof ToolError) || error instanceof TooLarge) return false
   return isTransient(error) && !HttpError.is(error.cause, 400)
 }
 
 /**
- * Runs `work` with a wrapper for requests that fetch and requeue messages. The wrapper first sets
- * `plan.temporaryPolicy`, if any, to raise the queue's delivery limit. The policy is deleted afterwards, or before an
- * early exit. It stays, with a warning, if the last request has failed and the broker may still requeue its messages.
+ * Runs `work` with a `Peek`, and deletes its temporary policy afterwards, or before an early exit. The policy stays,
+ * with a warning, if the last request has failed and the broker may still requeue its messages.
  *
  * @throws AlreadyReported if `work` peeks after an early exit has begun
  */

@@ -21,10 +21,7 @@ import type {ClusterClients} from './sides.js'
 export interface PreservedBehaviour {
   /** The extra policies that the new cluster needs for its queues to behave as on the old one. */
   policies: NamedPolicy[]
-  /**
-   * The risks and behaviour changes of each queue that the new cluster does not have yet, keyed by virtual host and name
-   * (`keyOf`).
-   */
+  /** The risks and behaviour changes of each queue that the new cluster does not have yet, by `keyOf`. */
   queues: Map<string, MigratedQueue>
   /** The exchange through which each queue on the new cluster receives shovelled messages. */
   deliveries: Delivery[]
@@ -36,7 +33,7 @@ export interface TranslatedVhost {
   items: readonly DefinitionItem[]
   /** Whether the new cluster has the virtual host already. */
   exists: boolean
-  /** The default queue type on the new cluster after the migration; see `resolveDefaultType`. */
+  /** The default queue type on the new cluster after the migration. */
   defaultType: string | undefined
 }
 

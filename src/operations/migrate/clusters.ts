@@ -35,8 +35,7 @@ export class OldCluster {
   }
 
   /**
-   * Returns the username and password with which rmqctl logs in to the old cluster. With --no-create-user, the migration
-   * shovels use them too.
+   * Returns rmqctl's login to the old cluster, which the shovels use too with --no-create-user.
    *
    * @throws ToolError (78) if rmqctl logs in with a token
    */
@@ -50,11 +49,11 @@ export class OldCluster {
   }
 
   /**
-   * Returns the old cluster's AMQP address for the shovels, such as `amqp://mq1:5672`: the host of the management URL, with
-   * the port of the node that answers there.
+   * Returns the AMQP address for the shovels, such as `amqp://mq1:5672`: the management host, with the serving node's
+   * port.
    *
-   * @param mayUseNodeName whether to fall back on another node (`mq2` for `rabbit@mq2`) if the answering one has no listener,
-   *   as when it is drained. On the new cluster, that hostname may resolve to a different machine.
+   * @param mayUseNodeName whether to fall back on another node (`mq2` for `rabbit@mq2`) if the serving node has no
+   *   listener, as when it is drained. On the new cluster, that hostname may resolve to a different machine.
    * @throws ToolError (69) if no AMQP listener is found, (64) if the API is reached through a tunnel
    */
   async fetchAmqpAddress(mayUseNodeName: boolean): Promise<string> {
@@ -75,10 +74,7 @@ export class OldCluster {
   }
 }
 
-/**
- * Fetches the ID and the nodes of a cluster. The ID alone does not identify a cluster, because importing definitions
- * copies it.
- */
+/** The ID alone does not identify a cluster, because importing definitions copies it. */
 async function fetchClusterIdentity(client: HttpClient) {
   const [globalParameters, members] = await Promise.all([
     parameters.listGlobalByPrefix(client, 'internal_cluster_id'),
@@ -93,10 +89,9 @@ async function fetchClusterIdentity(client: HttpClient) {
 const uptimeToleranceMs = 60_000
 
 /**
- * Checks that the old and new clusters differ. Shovels from a cluster to itself would move the same messages in an
- * endless loop.
+ * Checks that the clusters differ. Shovels from a cluster to itself would move messages in an endless loop.
  *
- * @throws ToolError (64) if both are the same cluster
+ * @throws ToolError (64) if they do not
  */
 export async function assertDistinctClusters(oldCluster: OldCluster, newClient: HttpClient): Promise<void> {
   const [oldIdentity, newIdentity] = await Promise.all([

@@ -40,27 +40,21 @@ import type {ClusterClients} from './sides.js'
 /** The properties of the new cluster that determine which definitions it accepts. */
 interface MigrationTarget {
   version: string
-  /** The definitions of the users that already exist on the new cluster, by username. */
   users: ReadonlyMap<string, JsonObject>
   /** The migrating virtual hosts that already exist on the new cluster, each with its default queue type. */
   vhosts: ReadonlyMap<string, string | undefined>
   /** The default queue type that a new virtual host inherits from the node's configuration. */
   inheritedType: string
   exchangeTypes: ReadonlySet<string>
-  /** Whether the new cluster rejects transient non-exclusive queues. */
   rejectsTransientQueues: boolean
   /**
-   * The value of `--queue-type`: the type that durable classic queues get on the new cluster. Without it, they stay
-   * classic, unless quorum is already the default type of their virtual host on the new cluster. Queues that RabbitMQ
-   * manages are never converted; see `findConversionBlocker`.
+   * The value of `--queue-type`. Without it, durable classic queues stay classic, unless quorum is already the default
+   * type of their virtual host on the new cluster.
    */
   queueType?: string | undefined
 }
 
-/**
- * Returns the type for a virtual host's durable classic queues on the new cluster, which is also its default queue type
- * there. Returns `undefined` if the types of the old cluster apply.
- */
+/** Returns the new type of durable classic queues, and the new default; `undefined` if the old types apply. */
 const resolveQueueType = ({queueType, vhosts}: MigrationTarget, vhostName: unknown): string | undefined =>
   queueType ?? (vhosts.get(String(vhostName)) === 'quorum' ? 'quorum' : undefined)
 
@@ -68,15 +62,9 @@ export interface TranslatedDefinitions {
   definitions: JsonObject
   /** What is omitted or changed for the new cluster, as sentences without a full stop. */
   notes: string[]
-  /**
-   * Notes about the exchanges, parameters and messages that are not migrated and stay on the old cluster. They are
-   * shown again when the migration ends.
-   */
+  /** Notes about what stays on the old cluster. They are shown again when the migration ends. */
   leftBehind: string[]
-  /**
-   * The risks and behaviour changes of each queue that the new cluster does not have yet, keyed by virtual host and name
-   * (`keyOf`).
-   */
+  /** The risks and behaviour changes of each queue that the new cluster does not have yet, by `keyOf`. */
   queues: PreservedBehaviour['queues']
   /** The names of the users whose limits on the new cluster must not change; see `listUsersWithOwnLimits`. */
   usersWithOwnLimits: ReadonlySet<string>
@@ -97,7 +85,6 @@ async function fetchOldItems(client: HttpClient, selectedVhost?: string): Promis
 const listNames = (items: readonly DefinitionItem[], selectedKind: Kind) =>
   items.flatMap(({kind, item}) => (kind === selectedKind ? String(item.name) : []))
 
-/** Fetches the properties of the new cluster that determine which of the old definitions it accepts. */
 async function fetchTarget(
   client: HttpClient,
   oldItems: readonly DefinitionItem[],
@@ -126,8 +113,7 @@ async function fetchTarget(
 /**
  * Reads the definitions of the old cluster and adapts them to the new one.
  *
- * @param selectedVhost limits the result to one virtual host and the users with permissions in it; `undefined` for all
- * @param queueType the value of `--queue-type`
+ * @param selectedVhost limits the result to one virtual host and the users with permissions in it
  */
 export async function translateDefinitions(
   clusters: ClusterClients,
@@ -174,8 +160,8 @@ export async function translateDefinitions(
 }
 
 /**
- * Lists the users who have different limits on the new cluster, and also permissions there. The old limits could lock out
- * their clients. A user whose copying was interrupted has no permissions yet, because those are copied after the limits.
+ * The old limits could lock out the clients of a user who has other limits and permissions on the new cluster. A user
+ * whose copying was interrupted has no permissions yet, because those are copied after the limits.
  */
 async function listUsersWithOwnLimits(
   client: HttpClient,
@@ -204,21 +190,12 @@ function groupByVhost(items: readonly DefinitionItem[], target: MigrationTarget)
     })
 }
 
-/**
- * Returns notes about users whose consumers could not retry a migrated message by republishing it to its exchange.
- * Migrated messages arrive through the exchange `QUEUE.rmqctl`, on which these users lack write permission.
- */
+/** A consumer that retries a migrated message by republishing it needs write permission on the lasting exchange. */
 function listPermissionNotes({items}: TranslatedVhost, deliveries: readonly Delivery[]): string[] {
   const grants = items.filter(({kind}) => kind === permission).map(({item}) => item as Grant)
   return describeDeniedConsumers(grants, deliveries)
 }
 
-/**
- * Returns a note for the user about each queue for which a migration shovel has a limitation:
- *
- * - The messages of a stream stay on the old cluster.
- * - If a full queue rejects publishes, publishers on the other cluster do not notice immediately.
- */
 function listShovelNotes(vhosts: readonly TranslatedVhost[], version: string): string[] {
   return vhosts.flatMap(({items}) => {
     const itemsOf = (selectedKind: Kind) => items.flatMap(({kind, item}) => (kind === selectedKind ? [item] : []))
@@ -242,7 +219,6 @@ interface ItemTranslation {
   note?: string
 }
 
-/** The function that adapts each kind of definition to the new cluster. Kinds without a translator are copied unchanged. */
 const translators = new Map<Kind, (item: JsonObject, target: MigrationTarget) => ItemTranslation>([
   [user, translateUser],
   [vhost, translateVhost],
@@ -277,10 +253,7 @@ function translateParameter(item: JsonObject): ItemTranslation {
   }
 }
 
-/**
- * Adapts a user's definition to the new cluster. A user that exists there keeps its password, which clients or this command
- * may be using. If both clusters have the same password hash, only the limits remain to be compared.
- */
+/** An existing user keeps its password, which clients or this command may be using. */
 function translateUser(item: JsonObject, {users}: MigrationTarget): ItemTranslation {
   const name = String(item.name)
   if (!users.has(name)) return {item}

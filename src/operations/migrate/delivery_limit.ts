@@ -8,19 +8,14 @@ import {ignoreError, ToolError} from '../../lib/errors.js'
 import {hasNoReplica, noReplicaAdvice} from '../../model/queue_counts.js'
 import {isRmqctlObject, migrationPrefix} from '../temporary.js'
 
-/**
- * The amount by which `disableDefaultDeliveryLimit` raises the priority of its modified copy of an operator policy, so
- * that the copy takes precedence over the original.
- */
+/** Makes the copy of an operator policy take precedence over the original. */
 const priorityOffset = 1_000_000
 
 /**
- * Sets operator policies that make quorum queues keep a message however often a shovel requeues it, for example because
- * the destination is full. From 4.0 on, the default delivery limit is 20; before 4.0 this does nothing. Explicitly
- * configured limits are preserved. Call it again whenever operator policies may have changed.
+ * Sets operator policies that disable the default delivery limit (20, from 4.0 on), so that a shovel's requeues drop no
+ * message. Configured limits are preserved. Call it again whenever operator policies may have changed.
  *
- * @throws ToolError (69) if a quorum queue has no running replica, in a virtual host that does not have these policies
- *   yet
+ * @throws ToolError (69) if a quorum queue has no running replica, in a virtual host without these policies
  * @see https://www.rabbitmq.com/docs/quorum-queues#poison-message-handling
  */
 export async function disableDefaultDeliveryLimit(client: HttpClient, vhosts: Iterable<string>): Promise<void> {
@@ -47,10 +42,7 @@ export async function disableDefaultDeliveryLimit(client: HttpClient, vhosts: It
   }
 }
 
-/**
- * Checks that every quorum queue has a running replica. Otherwise the broker does not respond to a new policy (seen on
- * 4.2.5).
- */
+/** The broker does not respond to a new policy while a quorum queue has no running replica (seen on 4.2.5). */
 async function assertReplicasRun(client: HttpClient, vhost: string): Promise<void> {
   const queue = (await listUnavailable(client, vhost)).find(hasNoReplica)
   if (!queue) return
@@ -62,11 +54,7 @@ async function assertReplicasRun(client: HttpClient, vhost: string): Promise<voi
   )
 }
 
-/**
- * Deletes the operator policies that `disableDefaultDeliveryLimit` created and that `isSelected` accepts.
- *
- * @param onlyVhost `undefined` for all virtual hosts
- */
+/** Deletes the selected policies of `disableDefaultDeliveryLimit`, in one virtual host or in all. */
 export async function restoreDefaultDeliveryLimit(
   client: HttpClient,
   onlyVhost: string | undefined,

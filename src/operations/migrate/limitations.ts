@@ -15,11 +15,8 @@ const storingExchangeTypes: Readonly<Partial<Record<string, string>>> = {
 }
 
 /**
- * Returns warnings, without full stops, about messages that the migration's shovels cannot move. Streams are not covered.
- *
- * @param oldItems the definitions of the old cluster
- * @returns `leftBehind` for messages that stay on the old cluster, such as retained MQTT messages, and `blocking` for those
- *   that are too large for the new cluster, and so would block a shovel
+ * Returns warnings, without full stops, about messages that shovels cannot move, other than those of streams:
+ * `leftBehind` stay on the old cluster, and `blocking` are too large for the new one.
  */
 export async function listLimitations(
   clusters: ClusterClients,
@@ -47,10 +44,8 @@ export async function listLimitations(
 }
 
 /**
- * Turns the broker's `reason` for a shovel's termination into a readable clause. For a message above `max_message_size`,
- * 4.2.5 sometimes reports only `noproc`, so the text for `noproc` names that limit as a possible cause.
- *
- * @param destination the cluster that the shovel publishes to
+ * Turns the `reason` for a shovel's termination into a clause. For a message above the destination's
+ * `max_message_size`, 4.2.5 sometimes reports only `noproc`, so that text names the limit as a possible cause.
  */
 export async function explainShovelFailure(destination: HttpClient, reason: string): Promise<string> {
   const termination = parseTermination(reason)
@@ -63,16 +58,11 @@ export async function explainShovelFailure(destination: HttpClient, reason: stri
 
 const mebibyte = 1024 ** 2
 
-/** Formats a size limit. The text always has the bytes, because `rabbitmq.conf` takes that unit. */
+/** The text always has the bytes, because `rabbitmq.conf` takes that unit. */
 const formatLimit = (bytes: number): string =>
   bytes % mebibyte === 0 ? `${bytes / mebibyte} MiB (${bytes} bytes)` : `${bytes} bytes`
 
-/**
- * Fetches `max_message_size` in bytes from the serving node: `GET /api/config/effective`. Falls back on the default of
- * its version.
- *
- * @see https://www.rabbitmq.com/docs/configure#config-items
- */
+/** @see https://www.rabbitmq.com/docs/configure#config-items */
 async function fetchMaxMessageBytes(client: HttpClient): Promise<number> {
   const configured = await environment.findSetting(client, 'max_message_size')
   if (configured !== undefined) return Number(configured)

@@ -25,27 +25,19 @@ import {removeShovelUsers} from './shovel_users.js'
 import type {ClusterClients, ClusterSide} from './sides.js'
 import {listMigrationExchanges, type MigrationLink, markerName, type StoredLinks, toLinkName} from './stored_links.js'
 
-/**
- * The address and credentials with which migration shovels connect to the old cluster. Do not take them from an
- * existing shovel without verifying them: another user could have altered it.
- */
+/** How shovels connect to the old cluster. Verify values from an existing shovel: another user may have altered it. */
 interface ShovelAccess {
   credentials: PasswordCredentials
   /** The AMQP address of the old cluster, such as `amqps://mq1:5671`. */
   address: URL
-  /**
-   * Whether `address` comes from --from-amqp. If so, existing shovels with another address are updated. Otherwise, a
-   * different address alone is no reason to restart a shovel.
-   */
+  /** Whether `address` comes from --from-amqp. Only then is a shovel restarted for a different address alone. */
   isAddressExplicit: boolean
 }
 
 /**
- * Creates a shovel (a link) for each given queue, which must exist on both clusters. A new link moves messages from the new
- * cluster to the old one, where the consumers still are. An existing link keeps its direction, gets the credentials in
- * `access`, and has a missing exchange or binding recreated.
- *
- * @param links the existing links of the virtual host
+ * Creates a link for each given queue, which must exist on both clusters. A new link moves messages to the old cluster,
+ * where the consumers still are. Each of the existing `links` keeps its direction, gets the credentials in `access`,
+ * and has a missing exchange or binding recreated.
  */
 export async function createLinks(
   clusters: ClusterClients,
@@ -80,11 +72,7 @@ export async function createLinks(
 
 type ExchangeLookup = (queue: ResourceRef) => string
 
-/**
- * Chooses the exchange through which each queue on one cluster receives shovelled messages, normally `QUEUE.rmqctl`.
- *
- * @throws ToolError (65) if every possible name for a queue's exchange is taken by a different exchange
- */
+/** @throws ToolError (65) if every possible name for a lasting exchange is taken */
 function chooseLastingNames(topology: ExchangeTopology, queues: readonly ResourceRef[]): ExchangeLookup {
   const names = queues.map(({name}) => name)
   const deliveries = planDeliveries(topology, names)
@@ -92,12 +80,6 @@ function chooseLastingNames(topology: ExchangeTopology, queues: readonly Resourc
   return ({name}) => exchangesByQueue.get(name) as string
 }
 
-/**
- * Prepares a virtual host for the migration's shovels:
- * - Disables the default delivery limit, so that messages which a shovel requeues are not dropped.
- * - Declares and binds an exchange for each queue, to which its shovel publishes.
- * - Declares the exchange that marks the virtual host as migrating.
- */
 async function prepareVhost(
   client: HttpClient,
   vhost: string,
@@ -123,10 +105,7 @@ function toOldUri({vhost}: ResourceRef, {address, credentials: {username, passwo
 /** Whether a queue was switched with --gradual, so that its shovel consumes at a low priority. */
 export const isGradual = ({value}: MigrationLink): boolean => value['src-consumer-args'] !== undefined
 
-/**
- * Builds the runtime parameter of the shovel that moves a queue's messages to the cluster `active`. It copies no setting of
- * an existing shovel, which another user could have altered.
- */
+/** Copies no setting of an existing shovel, which another user could have altered. */
 function toShovel(
   queue: ResourceRef & {value?: JsonObject},
   active: ClusterSide,
@@ -154,9 +133,8 @@ function toShovel(
 }
 
 /**
- * Returns a predicate that tells whether a migration shovel has started in its configured direction. If `migrate` is
- * killed while it sets a shovel's parameter, the broker may store the parameter without applying it. Then no shovel
- * runs, or the previous one still moves messages in the opposite direction.
+ * Returns a test of whether a shovel has started in its configured direction. If `migrate` is killed, the broker may
+ * store a parameter without applying it, so that no shovel runs, or the previous one runs in the opposite direction.
  */
 export async function fetchStartedPredicate(client: HttpClient): Promise<(link: MigrationLink) => boolean> {
   const findStatus = await fetchShovelStatuses(client)
@@ -174,11 +152,10 @@ async function fetchShovelStatuses(client: HttpClient): Promise<(link: Migration
 }
 
 /**
- * Points the shovels of migrating queues at the cluster `active`. The broker replaces each shovel in one step, so every
- * queue keeps a shovel even if rmqctl is killed. Messages in flight may be duplicated.
+ * Points the shovels at the cluster `active`. The broker replaces each in one step, so every queue keeps a shovel even
+ * if rmqctl is killed. Messages in flight may be duplicated.
  *
- * @param isGradual whether the shovels consume at a low priority, taking only what the consumers on the old cluster leave
- * @throws ToolError (2) if a queue is not bound to its exchange `QUEUE.rmqctl` on the cluster `active`
+ * @throws ToolError (2) if a queue is not bound to its lasting exchange on that cluster
  */
 export async function switchLinks(
   clusters: ClusterClients,
@@ -206,18 +183,11 @@ export async function switchLinks(
 /** A migrating queue whose shovel is not running. */
 export interface LinkFailure {
   link: MigrationLink
-  /**
-   * Why the shovel is not running, as a clause: a resource alarm, a queue without a leader, the error that the broker
-   * reports, or else the shovel's state.
-   */
+  /** Why the shovel is not running, as a clause, or else its state. */
   reason: string
 }
 
-/**
- * Waits up to 10 seconds for the shovels of the given migrating queues to start.
- *
- * @returns the queues whose shovels have not started, each with the reason
- */
+/** Waits up to 10 seconds for the shovels to start, and returns those that have not. */
 export async function waitForLinks(clusters: ClusterClients, links: readonly MigrationLink[]): Promise<LinkFailure[]> {
   const options = {intervalMs: 500, timeoutMs: startTimeoutMs}
   const failures = await clusters.new.waitFor('the shovels to start', () =>
@@ -247,10 +217,7 @@ export async function findFailingLinks(
 }
 
 const forwardingStates = ['running', 'flow']
-/**
- * The states of a shovel that has started. They include `blocked`, because a shovel that a memory or disk alarm has blocked
- * continues by itself afterwards.
- */
+/** A shovel that a resource alarm has blocked continues by itself afterwards. */
 const startedStates = [...forwardingStates, 'blocked']
 
 async function listFailures(
@@ -273,10 +240,9 @@ async function listFailures(
 const startTimeoutMs = 10_000
 
 /**
- * Deletes the shovels of a migration, then the users, exchanges and policies that `migrate` created for its own use,
- * including those left by an interrupted command. Queues and their `QUEUE.rmqctl` exchanges are not deleted.
+ * Deletes the shovels, users, marker exchanges and policies of a migration, in one virtual host or in all, including
+ * those left by an interrupted command. Queues and lasting exchanges stay.
  *
- * @param vhost `undefined` for all virtual hosts
  * @throws NothingChanged (77) if the user may not delete the exchanges
  */
 export async function removeLinks(

@@ -39,19 +39,14 @@ export async function fetchLinkProgress(
 }
 
 /**
- * Lists the connected applications, excluding the broker's internal connections and the shovels of the migration. Other
- * shovels are included if they connect over the network, because they also publish or consume.
- *
- * @param vhost `undefined` for all virtual hosts
+ * Lists the applications connected to one virtual host or to all, without internal connections and the migration's
+ * shovels. Other shovels count if they connect over the network, because they also publish or consume.
  */
 export async function listConnectedApplications(client: HttpClient, vhost?: string): Promise<ClientApplication[]> {
   return listExternalApplications(await listConnections(client, vhost))
 }
 
-/**
- * Lists the connected applications with the queues that they consume from. The broker does not report which queues they
- * publish to.
- */
+/** Lists the applications with the queues that they consume from. The broker does not report where they publish. */
 export async function listQueueUsage(
   client: HttpClient,
   vhost?: string,
@@ -70,10 +65,8 @@ export async function listQueueUsage(
 const maxCountAgeMs = 10_000
 
 /**
- * Finds a queue that still has messages, or whose count is unknown because its node is down. Streams are ignored, since
- * they keep their messages. Checks again after 10 seconds if counts may be stale.
- *
- * @returns `undefined` if all queues are empty
+ * Finds a queue that has messages or an unknown count, or returns `undefined`. Streams are ignored, since they keep
+ * their messages. Checks again after 10 seconds if counts may be stale.
  */
 export async function findNonEmptyQueue(client: HttpClient, vhost?: string): Promise<Queue | undefined> {
   for (let isLastAttempt = false; ; isLastAttempt = true) {

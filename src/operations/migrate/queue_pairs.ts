@@ -10,7 +10,6 @@ import {loadWholeVhost} from '../state/load.js'
 import {isRmqctlObject} from '../temporary.js'
 import type {ClusterClients} from './sides.js'
 
-/** The state of a queue on either the old or the new cluster of a migration: one half of a `QueuePair`. */
 interface PairedQueue {
   /** The state of the queue's virtual host. Its consumer counts omit this cluster's own shovels. */
   state: VhostState
@@ -30,16 +29,13 @@ export interface QueuePair extends ResourceRef {
   new: PairedQueue
 }
 
-/**
- * Whether a migration can connect a queue by a shovel. Excludes streams, whose messages are not moved, and auto-delete,
- * exclusive, `amq.*` and rmqctl's temporary queues.
- */
+/** Whether a migration can connect a queue by a shovel. */
 export function isLinkable(queue: Pick<QueueRecord, 'name' | 'type' | 'auto_delete' | 'exclusive'>): boolean {
   if (queue.type === 'stream' || queue.auto_delete || queue.exclusive) return false
   return !queue.name.startsWith('amq.') && !isRmqctlObject(queue.name)
 }
 
-/** Lists the queues that exist on both clusters and can be connected by a shovel; see `isLinkable`. */
+/** Lists the linkable queues that exist on both clusters. */
 export async function listQueuePairs(clusters: ClusterClients, vhost: string): Promise<QueuePair[]> {
   const load = async (client: HttpClient) => {
     const [state, receivers] = await Promise.all([loadWholeVhost(client, vhost), listReceiversByQueue(client, vhost)])
@@ -67,12 +63,8 @@ function toPairedQueues(loaded: VhostState, receivers: Map<string, QueueClient[]
 }
 
 /**
- * Whether a queue is a delay queue (message TTL and dead-lettering) that has `expires` set and no consumers on the old
- * cluster.
- *
- * Such a queue gets no migration shovel, and each cluster dead-letters its own messages. Publishers keep the queue
- * alive by redeclaring it, but only on their own cluster. Its copy on the other cluster would expire, and lose any
- * messages shovelled into it.
+ * Whether a delay queue has `expires` and no consumers on the old cluster. It gets no shovel: publishers keep it alive
+ * by redeclaring it only on their own cluster, so its copy would expire with the shovelled messages.
  */
 export function isExpiringDelayQueue({name, old: {state}}: QueuePair): boolean {
   const retention = state.retention(name)
@@ -80,8 +72,7 @@ export function isExpiringDelayQueue({name, old: {state}}: QueuePair): boolean {
 }
 
 /**
- * Finds the risks of message loss that a queue's migration shovel causes. The shovel requeues messages whenever it
- * restarts, and while its target is full or down. This can, for example, exceed the source queue's delivery limit.
+ * Finds the risks of a queue's shovel, which requeues messages when it restarts, and while its target is full or down.
  */
 export function findShovelRisks(source: VhostState, target: VhostState, name: string): Risk[] {
   const arrivals = findArrivalRisks(target, name, {...unknownVolume, ifRejected: 'retried'})
@@ -95,9 +86,9 @@ export function findShovelRisks(source: VhostState, target: VhostState, name: st
 }
 
 /**
- * Finds how a migrating queue may lose messages once its shovel sends them from the cluster of `source` to that of `target`.
+ * Finds the risks to a queue once its shovel sends messages from the cluster of `source` to that of `target`.
  *
- * @param isGradual whether the consumers on `source` keep running, so that the queue on `target` may not get a consumer soon
+ * @param isGradual whether the consumers on `source` keep running, so that `target` may not get one soon
  */
 export function findSwitchRisks(source: VhostState, target: VhostState, name: string, isGradual: boolean): Risk[] {
   const losesConsumers = source.consumers(name) !== 0 && target.consumers(name) === 0

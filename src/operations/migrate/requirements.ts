@@ -14,20 +14,13 @@ import {assertDistinctClusters, type OldCluster} from './clusters.js'
 import {isLinkable} from './queue_pairs.js'
 import type {ClusterSide} from './sides.js'
 
-/**
- * What every `migrate` command needs on both clusters: the administrator tag to read all definitions, and statistics to see
- * which clients use the queues.
- */
+/** The administrator tag is needed to read all definitions, and statistics to see which clients use the queues. */
 const common = {purpose: 'migrate', tag: 'administrator', needsStatistics: true} as const satisfies Requirements
 
 export interface MigrationStep {
-  /**
-   * The clusters at which this `migrate` subcommand points the shovels that it creates or switches. Empty if it starts
-   * no shovel, except that `migrate plan` uses the value of `migrate start`.
-   */
+  /** The clusters at which the subcommand points shovels, if any. `migrate plan` uses those of `migrate start`. */
   destinations: readonly ClusterSide[]
   createsQueues?: boolean
-  /** Whether `--gradual` was given: the shovels then consume at a low priority, and take only what other consumers leave. */
   isGradual?: boolean
   /** Whether `--rollback` was given, which a network partition does not prevent. */
   isRollback?: boolean
@@ -59,11 +52,10 @@ export async function preflightMigration(old: OldCluster, newClient: HttpClient,
 }
 
 /**
- * Checks that the credentials of this command let shovels publish and consume on the old cluster (--no-create-user).
+ * Checks that this command's credentials let shovels publish and consume on the old cluster (--no-create-user).
  *
- * @param onlyVhost `undefined` for all virtual hosts
  * @throws ToolError (78) if the credentials are a token
- * @throws NothingChanged (77) if the user may not read a queue, or write to its exchange `QUEUE.rmqctl`
+ * @throws NothingChanged (77) if the user may not read a queue, or write to its lasting exchange
  */
 export async function preflightOwnCredentials(old: OldCluster, onlyVhost: string | undefined): Promise<void> {
   await old.getCredentials()
@@ -93,11 +85,8 @@ export async function listHiddenVhosts(client: HttpClient, vhosts: readonly stri
 }
 
 /**
- * Checks that the user will have permissions in `vhosts` on the new cluster. Without them, the API hides whether the
- * migration's shovels run.
+ * Checks that, after the planned `changes`, the user can see the shovels in `vhosts` on the new cluster (`client`).
  *
- * @param client the client of the new cluster
- * @param changes the planned changes to the new cluster, which may grant the permissions
  * @throws NothingChanged (77)
  */
 export async function assertShovelsVisible(

@@ -14,15 +14,10 @@ import type {PasswordCredentials} from './clusters.js'
 const hash = (text: string) => createHash('sha256').update(text).digest('hex').slice(0, 24)
 const toVhostPrefix = (vhost: string) => `${migrationPrefix}${hash(vhost)}-`
 
-/**
- * Matches the names of the users that `migrate` generates for its shovels. The prefix `rmqctl-migrate-` is not enough,
- * because a user that was created by hand may have it too.
- */
+/** The prefix is not enough, because a user that was created by hand may have it too. */
 const generatedNamePattern = new RegExp(`^${migrationPrefix}[0-9a-f]{24}-[0-9a-f]{24}$`)
 
-/**
- * Lists the names of the users that `migrate` has created on the old cluster for its shovels to log in as: `GET /api/users`.
- */
+/** Lists the names of the users that `migrate` has generated for its shovels: `GET /api/users`. */
 export async function listShovelUsers(oldClient: HttpClient): Promise<string[]> {
   const names = await users.listNamesByPrefix(oldClient, migrationPrefix)
   return names.filter((name) => generatedNamePattern.test(name))
@@ -32,12 +27,9 @@ export async function listShovelUsers(oldClient: HttpClient): Promise<string[]> 
 export const isUserOf = (username: string, vhost: string): boolean => username.startsWith(toVhostPrefix(vhost))
 
 /**
- * Returns the credentials with which the migration shovels of a virtual host log in to the old cluster. Reuses the user
- * that rmqctl generated for them earlier, or creates one.
+ * Returns the credentials for the shovels of a virtual host, reusing their generated user or creating one.
  *
- * @param storedPasswords the passwords in the URIs of the existing shovels. They are not trusted, since any policymaker
- *   can edit a shovel. A generated user's name contains the hash of its password, and only a matching password is
- *   reused.
+ * @param storedPasswords the untrusted passwords of the existing shovels. Only one that matches a user is reused.
  */
 export async function ensureShovelUser(
   oldClient: HttpClient,
@@ -55,12 +47,7 @@ export async function ensureShovelUser(
   return {username, password}
 }
 
-/**
- * Deletes the users that `migrate` created on the old cluster for the shovels of a virtual host to log in as.
- *
- * @param vhost `undefined` for all virtual hosts
- * @param currentUser the user that the shovels now log in as, which is kept
- */
+/** Deletes the shovel users of one virtual host or of all, except `currentUser`. */
 export async function removeShovelUsers(oldClient: HttpClient, vhost?: string, currentUser?: string): Promise<void> {
   for (const user of await listShovelUsers(oldClient)) {
     const isSelected = vhost === undefined || isUserOf(user, vhost)

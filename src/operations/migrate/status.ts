@@ -3,10 +3,7 @@ import type {LinkProgress} from './progress.js'
 import {listHiddenVhosts} from './requirements.js'
 import type {ClusterClients} from './sides.js'
 
-/**
- * A migrating queue whose messages may be stuck, because its shovel is not running or cannot be checked.
- * `migrate status` prints these fields.
- */
+/** A queue whose shovel is not running or cannot be checked. `migrate status` prints these fields. */
 export interface BlockedTransfer {
   vhost: string
   name: string
@@ -19,19 +16,13 @@ export interface BlockedTransfer {
 /** Why the API hides the state of a shovel, as a clause. */
 export const hiddenShovelReason = 'the user has no permissions in that virtual host on the new cluster'
 
-/**
- * Whether a migrating queue may still have messages to transfer to the active cluster, where its consumers belong.
- * False only if the queue exists on the active cluster and is known to be empty on the other one.
- */
+/** Whether a queue may still have messages to transfer to the active cluster. */
 export function isTransferPending(queue: LinkProgress): boolean {
   const inactive = queue.active === 'new' ? 'old' : 'new'
   return queue[queue.active] === null || queue[inactive] !== 0
 }
 
-/**
- * Lists the queues that may have messages to transfer, and whose shovels are not known to run: `GET /api/shovels`, polled
- * for up to a second.
- */
+/** Lists the pending transfers whose shovels are not known to run: `GET /api/shovels`, polled for up to a second. */
 export async function listBlockedTransfers(
   clusters: ClusterClients,
   queues: readonly LinkProgress[],

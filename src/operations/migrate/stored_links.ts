@@ -14,9 +14,8 @@ import {isUserOf, listShovelUsers} from './shovel_users.js'
 import type {ClusterClients, ClusterSide} from './sides.js'
 
 /**
- * A queue that exists on both clusters of a migration, and the shovel that moves its messages to the `active` cluster, where
- * its consumers are. The shovel is stored on the new cluster, and is untrusted: any policymaker of the virtual host can
- * write it.
+ * A queue on both clusters, and the shovel that moves its messages to the `active` one, where its consumers are. The
+ * shovel is stored on the new cluster, and is untrusted: any policymaker of the virtual host can write it.
  */
 export interface MigrationLink extends ResourceRef {
   active: ClusterSide
@@ -29,7 +28,6 @@ export interface MigrationLink extends ResourceRef {
 /** The name of the exchange that marks a virtual host as migrating, on both clusters. */
 export const markerName = `${migrationPrefix}marker`
 
-/** The maximum length of a migration shovel's name, in bytes. */
 const maxNameBytes = 255
 
 /** Derives the name of a queue's shovel. Uses a hash of the queue name if the result would be too long. */
@@ -39,10 +37,7 @@ export function toLinkName(queue: string): string {
   return `${migrationPrefix}${createHash('sha256').update(queue).digest('hex')}`
 }
 
-/**
- * Parses the runtime parameter of a migration shovel. Returns `undefined` unless the shovel is named after its source queue,
- * and runs between its own virtual host and the virtual host of that name on a remote host.
- */
+/** A link is named after its source queue, and connects its virtual host to the one of that name on a remote host. */
 function parseLink({vhost, name: shovel, value}: parameters.Parameter): MigrationLink | undefined {
   if (!isObject(value)) return undefined
   const {'src-queue': name, 'src-uri': sourceUri, 'dest-uri': destinationUri} = value
@@ -58,19 +53,14 @@ function parseLink({vhost, name: shovel, value}: parameters.Parameter): Migratio
 
 export interface StoredLinks {
   links: MigrationLink[]
-  /**
-   * The shovels whose names start with `rmqctl-migrate-`, but that are malformed, or are in a virtual host where no
-   * migration shovel leads to the old cluster (`--from`).
-   */
+  /** The `rmqctl-migrate-*` shovels that are malformed, or in a virtual host without a link to the old cluster. */
   ignored: ResourceRef[]
 }
 
 /**
- * Reads the migration's shovels (links) from the new cluster, and checks that they lead to the given old cluster. Without
- * this check, a command with the wrong `--from` would find no messages left to move, and delete shovels that are still
- * needed.
+ * Reads the links of one virtual host or of all. They must lead to `old`, because a command with the wrong `--from`
+ * would find no messages left to move, and delete shovels that are still needed.
  *
- * @param onlyVhost `undefined` for all virtual hosts
  * @throws ToolError (64) if a selected virtual host of the old cluster is linked to another cluster
  */
 export async function fetchStoredLinks(
@@ -108,14 +98,7 @@ export async function fetchStoredLinks(
   }
 }
 
-/**
- * Returns a function that tests whether a migration shovel connects to the old cluster (`oldClient`), and not to some
- * other cluster.
- *
- * The test compares the username in the shovel's URI with the users that `migrate` has generated on the old cluster for
- * the shovel's virtual host. If the username does not start with `rmqctl-migrate-`, or there are no such users, the
- * test checks only that the old cluster marks the virtual host as migrating (`markerName`).
- */
+/** Returns a test of whether a link leads to this old cluster: by its generated user, or else by the marker. */
 async function fetchLinkPredicate(
   oldClient: HttpClient,
   onlyVhost?: string,
@@ -130,12 +113,7 @@ async function fetchLinkPredicate(
   }
 }
 
-/**
- * Lists the exchanges named `rmqctl-migrate-marker`, each of which marks its virtual host as migrating:
- * `GET /api/exchanges[/{vhost}]`.
- *
- * @param vhost `undefined` for all virtual hosts
- */
+/** Lists the marker exchanges of one virtual host or of all: `GET /api/exchanges[/{vhost}]`. */
 export async function listMigrationExchanges(client: HttpClient, vhost?: string): Promise<ResourceRef[]> {
   const listed =
     vhost === undefined
@@ -148,10 +126,8 @@ const listPreparedVhosts = async (client: HttpClient, onlyVhost?: string) =>
   new Set((await listMigrationExchanges(client, onlyVhost)).map(({vhost}) => vhost))
 
 /**
- * Lists the virtual hosts of the old cluster that seem to be migrating to another cluster than `clusters.new`. The old
- * cluster marks them as migrating, with the exchange `rmqctl-migrate-marker`, but the new cluster has no marker and no
- * migration shovel for them. An interrupted `migrate finish` cannot be the cause, because it deletes the new cluster's
- * markers last.
+ * Lists the virtual hosts that have a marker on the old cluster, but neither a marker nor a link on the new one. An
+ * interrupted `migrate finish` cannot be the cause, because it deletes the new cluster's markers last.
  */
 export async function listVhostsLinkedElsewhere(
   clusters: ClusterClients,

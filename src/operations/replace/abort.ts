@@ -34,17 +34,13 @@ export interface AbortedItem extends ResourceRef {
 interface AbortResult {
   items: AbortedItem[]
   unblockedUsers: string[]
-  /**
-   * The errors that concern a whole replacement, such as one that is still running (exit code 75). Failures of
-   * individual queues and exchanges are in `items`.
-   */
+  /** The errors of a whole replacement, such as one that is still running (75). Other failures are in `items`. */
   errors: ToolError[]
 }
 
 /**
- * Rolls back interrupted replacements of queues and exchanges, and lets the users that they blocked connect again even if
- * the rollback fails. A queue whose messages cannot be moved back still gets its bindings, and stays in the journal for a
- * later attempt. A replacement that is still running is left alone.
+ * Rolls back interrupted replacements, and unblocks their users even if the rollback fails. A queue whose messages
+ * cannot be moved back still gets its bindings, and stays in the journal. A running replacement is left alone.
  */
 export async function abortRuns(
   client: HttpClient,
@@ -68,10 +64,7 @@ export async function abortRuns(
   return result
 }
 
-/**
- * Unblocks the users of an interrupted replacement whose lock (`Lease`) could not be taken, and reports its queues and
- * exchanges as `unfinished`. The lock is a queue, so it is unobtainable if the virtual host is down or at its queue limit.
- */
+/** The lease is a queue, so it is unobtainable if the virtual host is down or at its queue limit. */
 async function unblockWithoutLease(
   client: HttpClient,
   {journal}: UnfinishedRun,
@@ -83,7 +76,6 @@ async function unblockWithoutLease(
   result.items.push(...(await toAbortedItems(client, journal.vhost, outcomes)))
 }
 
-/** The outcome of an abort for each queue or exchange, or the error if it could not be rolled back. */
 type AbortOutcomes = Map<ReplacementItem, AbortOutcome | ToolError>
 
 async function abortRun(run: ReplacementRun, result: AbortResult, signal: AbortSignal): Promise<void> {
@@ -136,10 +128,6 @@ async function toAbortedItems(client: HttpClient, vhost: string, outcomes: Abort
   }))
 }
 
-/**
- * Fetches the up-to-date message counts of the named queues, omitting those that do not exist. The count is `'unknown'` for
- * a stream, and for every name if the listing fails.
- */
 async function countMessages(client: HttpClient, vhost: string, names: Set<string>): Promise<Map<string, Count>> {
   const list = async () =>
     (await queues.list(client, vhost, ['name', 'type', 'messages'])).filter(({name}) => names.has(name))

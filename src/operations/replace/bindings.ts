@@ -5,10 +5,7 @@ import {importTopicBindings} from '../state/topic_bindings.js'
 import {isTemporary} from '../temporary.js'
 import type {ItemRef} from './item.js'
 
-/**
- * Fetches the bindings of the queue or exchange `from`, and returns each (`old`) with the equivalent binding for `to`
- * (`new`). Creates nothing. Skips bindings whose source is a temporary rmqctl exchange other than `from`.
- */
+/** Pairs each binding of `from` with its equivalent for `to`, except those from other temporary exchanges. */
 export async function listBindingCopies(client: HttpClient, from: ItemRef, to: string) {
   const liveBindings = (await bindings.listAttached(client, from)).filter(
     ({source}) => source === from.name || !isTemporary(source),
@@ -21,8 +18,8 @@ export async function listBindingCopies(client: HttpClient, from: ItemRef, to: s
 }
 
 /**
- * Creates bindings of one virtual host. Calls `importTopicBindings` first, because on Mnesia an interrupted
- * `POST /api/bindings` can leave a topic binding that is listed but routes nothing.
+ * Creates bindings of one virtual host. Topic bindings are imported first, because on Mnesia an interrupted
+ * `POST /api/bindings` can leave one that is listed but routes nothing.
  */
 export async function createBindings(client: HttpClient, created: readonly bindings.BindingIdentity[]): Promise<void> {
   await importTopicBindings(client, created)

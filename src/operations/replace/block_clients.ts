@@ -10,10 +10,7 @@ type Users = Journal['blockedUsers']
 
 const connectionLimitName = 'max-connections'
 
-/**
- * Blocks the users in `journal.blockedUsers` for a replacement: saves their connection limits in the journal, sets the
- * limits to 0 and closes the users' connections.
- */
+/** Saves the users' connection limits in the journal, sets them to 0, and closes the users' connections. */
 export async function blockClients(
   client: HttpClient,
   journal: Journal,
@@ -30,28 +27,22 @@ export async function blockClients(
   await disconnectClients(client, journal)
 }
 
-/** Closes the connections of the users that must stay disconnected while queues are replaced (`Journal.blockedUsers`). */
+/** Closes the connections of the journal's blocked users. */
 export async function disconnectClients(client: HttpClient, {blockedUsers}: Journal): Promise<void> {
   if (blockedUsers.length === 0) return
   const reason = await connections.toCloseReason(client, 'rmqctl is replacing queues: reconnect in a few seconds')
   for (const {user} of blockedUsers) await connections.closeForUser(client, user, reason)
 }
 
-/**
- * Selects the users that a replacement has blocked from connecting, and whose connection limit is still 0:
- * `GET /api/user-limits`.
- */
+/** Selects the blocked users whose connection limit is still 0: `GET /api/user-limits`. */
 export async function listBlockedUsers(client: HttpClient, users: Users): Promise<Users> {
   const getLimit = await fetchConnectionLimits(client, users)
   return users.filter(({user, limit}) => limit !== undefined && isBlockingLimit(getLimit(user)))
 }
 
 /**
- * Restores the connection limits that `blockClients` recorded, but only those that are still 0. The journal keeps the user
- * names: a command that resumes the replacement must block these users again, even if the statistics do not show their
- * clients yet.
- *
- * @returns the names of the users that were still blocked
+ * Restores the recorded connection limits that are still 0, and returns their users. The journal keeps the names,
+ * because a resuming command must block these users again, even if the statistics do not show their clients yet.
  */
 export async function unblockClients(client: HttpClient, journal: Journal): Promise<string[]> {
   const blockedUsers = await listBlockedUsers(client, journal.blockedUsers)
@@ -67,7 +58,6 @@ export async function unblockClients(client: HttpClient, journal: Journal): Prom
 
 const isBlockingLimit = (value: Json): boolean => value !== null && Number(value) === 0
 
-/** Returns a function that looks up the connection limit of a user; `null` if there is none. */
 async function fetchConnectionLimits(client: HttpClient, users: Users): Promise<(user: string) => Json> {
   const find = async ({user}: Users[number]) => ({user, limits: await limits.getForUser(client, user)})
   const allLimits = await findOrList(users, find, () => limits.listForUsers(client))

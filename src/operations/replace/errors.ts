@@ -1,22 +1,13 @@
 import {ToolError} from '../../lib/errors.js'
 import {type ReplacementItem, temporaryObjectName} from './item.js'
 
-/**
- * Thrown if replacing a queue or exchange failed, and so did the rollback. Running the command again resumes the
- * replacement.
- */
+/** Thrown if a replacement and its rollback both failed. Running the command again resumes it. */
 export class IncompleteReplacementError extends ToolError {}
 
-/**
- * Thrown if a queue was replaced, but the new queue did not accept all messages of the old one. The rest stay in the
- * temporary queue that held them during the replacement.
- */
+/** Thrown if the new queue did not accept all messages of the old one. The rest stay in the temporary queue. */
 export class LeftoverMessagesError extends ToolError {}
 
-/**
- * Reported if a queue expired or was deleted before it could be replaced, so that the new queue lacks its messages and
- * bindings.
- */
+/** Reported if a queue expired or was deleted before it could be replaced. */
 export class QueueVanishedError extends ToolError {
   constructor(name: string) {
     super(
@@ -26,10 +17,7 @@ export class QueueVanishedError extends ToolError {
   }
 }
 
-/**
- * Thrown (exit code 3) if this command's lock on a replacement (`Lease`) has expired, so that another rmqctl command may
- * have taken over the replacement.
- */
+/** Thrown (3) if the lease has expired, so that another command may have taken over. */
 export class LeaseLostError extends ToolError {
   constructor() {
     super(
@@ -39,11 +27,7 @@ export class LeaseLostError extends ToolError {
   }
 }
 
-/**
- * Creates the error (exit code 3) for a queue or exchange that could be neither replaced nor rolled back.
- *
- * @param error why the replacement failed
- */
+/** Creates the error (3) for a queue or exchange that could be neither replaced nor rolled back. */
 export const createIncompleteError = ({kind, name}: ReplacementItem, error: ToolError) =>
   new IncompleteReplacementError(
     `${error.message} The ${kind} '${name}' is partially replaced. No messages were lost: any messages or bindings that it lacks are in '${temporaryObjectName({kind, name})}'. Fix the cause, then run the command again to finish it, or with --abort to roll it back.`,

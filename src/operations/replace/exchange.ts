@@ -18,13 +18,13 @@ import {type AbortOutcome, type ReplacementItem, type ResourceDefinition, tempor
 type ItemCheck = (item: ReplacementItem) => Promise<void>
 
 /**
- * Replaces an exchange and preserves its bindings and topic permissions, which a temporary exchange holds in the meantime.
- * Like `replaceQueues`, it can be called again after an interruption. Requires the administrator tag.
+ * Replaces an exchange and preserves its bindings and topic permissions. It can be called again after an interruption,
+ * and requires the administrator tag.
  *
- * @param check may throw to keep the old exchange. It runs before the deletion, and again if a retry delays the deletion.
- * @throws ToolError after a rollback, if the broker rejects the new exchange or one of its bindings, or (2) if the exchange
- *   may have publishers and `item.allowsLoss` is not set
- * @throws IncompleteReplacementError (3) if the rollback fails too, for example because the broker is unreachable
+ * @param check may throw to keep the old exchange. It runs before the deletion, and again if a retry delays that.
+ * @throws ToolError after a rollback, if the broker rejects the new exchange or one of its bindings, or (2) if the
+ *   exchange may have publishers and `item.allowsLoss` is not set
+ * @throws IncompleteReplacementError (3) if the rollback fails too
  */
 export async function replaceExchange(client: HttpClient, item: ReplacementItem, check?: ItemCheck): Promise<void> {
   try {
@@ -44,11 +44,7 @@ export async function replaceExchange(client: HttpClient, item: ReplacementItem,
   }
 }
 
-/**
- * Ends the interrupted replacement of an exchange: declares the old exchange if none exists, and restores its bindings.
- *
- * @returns `replaced` if the exchange has its new definition, `rolled back` if it has its old one, or else `changed`
- */
+/** Ends an interrupted replacement: declares the old exchange if none exists, and restores its bindings. */
 export async function abortExchange(client: HttpClient, item: ReplacementItem): Promise<AbortOutcome> {
   await redeclareWithBindings(client, item, item.from)
   const exchange = await exchanges.find(client, item.vhost, item.name)
@@ -64,10 +60,7 @@ export function matchesExchange(exchange: Exchange | undefined, definition: Reso
   return toCanonicalJson(live) === toCanonicalJson(definition)
 }
 
-/**
- * Describes the risk that clients publish to an exchange while it is replaced; `undefined` if the broker collects
- * message rates and has recorded no publish to the exchange.
- */
+/** Describes the risk from an exchange's publishers; `undefined` if rates are collected and show no publish. */
 export async function describePublishers(client: HttpClient, {vhost, name}: ResourceRef): Promise<string | undefined> {
   const {message_stats: stats} = (await exchanges.find(client, vhost, name)) ?? {}
   const loss = 'may lose the messages published during the replacement: stop any publishers, then accept this risk'
@@ -97,12 +90,7 @@ async function saveAndDelete(client: HttpClient, item: ReplacementItem, check?: 
   await ignoreNotFound(exchanges.remove(client.withGuard(guard), item.vhost, item.name))
 }
 
-/**
- * Checks, before an exchange is deleted, that the virtual host has no unavailable queue whose bindings the API omits. Such
- * bindings cannot be copied to the temporary exchange, and so would be lost.
- *
- * @throws QueueUnavailable
- */
+/** The API may omit the bindings of an unavailable queue. They cannot be copied, and so would be lost. */
 async function assertBindingsVisible(client: HttpClient, vhost: string): Promise<void> {
   const [unavailableQueue] = await listWithUnknownBindings(client, vhost)
   if (unavailableQueue) throw new QueueUnavailable(unavailableQueue)

@@ -28,30 +28,23 @@ import {ReplacementRun} from './run.js'
 import {finishPendingMoves, listShovelsToStop, restoreShovels, type ShovelParameter} from './shovels.js'
 
 export interface ReplaceOptions extends ProgressOptions {
-  /** The users whose clients are disconnected, and cannot reconnect until all queues and exchanges have been replaced. */
   blockedUsers?: readonly string[]
   /**
-   * The shovels that may be deleted while their queues are replaced. They are in the definitions files being applied, which
-   * can restore them if rmqctl is interrupted.
+   * The shovels that may be deleted meanwhile, because the definitions files can restore them after an interruption.
    */
   shovels?: readonly ResourceRef[]
-  /**
-   * Whether no messages are expected to move into or out of temporary queues. If so, the test that the broker can run a
-   * shovel is skipped.
-   */
+  /** Whether no messages are expected to move, so that the test shovel is skipped. */
   movesNothing?: boolean
   /** The default queue type to set on the virtual host at the end, provided that every queue and exchange was replaced. */
   defaultType?: string | undefined
 }
 
 /**
- * Replaces queues and exchanges of one virtual host and preserves their messages, bindings and topic permissions. An
- * interruption loses nothing: progress is stored on the broker, and `resumeRun` finishes the replacement from any machine.
- * The errors of individual queues and exchanges are passed to `onItemDone`.
+ * Replaces queues and exchanges of one virtual host, preserving their messages, bindings and topic permissions, and
+ * returns whether all were replaced. Their individual errors go to `onItemDone`. An interruption loses nothing.
  *
- * @returns whether all of them were replaced
- * @throws IncompleteReplacementError (3) if one could not be rolled back, for example because the broker is unreachable
- * @throws LeaseLostError (3) if another rmqctl command has taken over
+ * @throws IncompleteReplacementError (3) if one could not be rolled back
+ * @throws LeaseLostError (3) if another command has taken over
  * @throws ToolError (75) if another replacement of the same objects is still active after a timeout; (2) if it was
  *   interrupted, or if a shovel that is not in `options.shovels` uses a queue
  */
@@ -90,20 +83,11 @@ export async function replaceAll(
   return isComplete && items.length === requestedItems.length
 }
 
-/**
- * The options for finishing an interrupted replacement of queues and exchanges. They come from the command that resumes it,
- * not from the stored `Journal`.
- */
+/** These options come from the resuming command, not from the journal. */
 export interface ResumeOptions extends ReplaceOptions {
-  /**
-   * The queues and exchanges of the interrupted replacement. Their new definitions and `allowsLoss` come from the command
-   * that resumes it.
-   */
+  /** The journal's items, with the new definitions and `allowsLoss` of the resuming command. */
   items: ReplacementItem[]
-  /**
-   * The queues and exchanges that still have to be replaced or declared. The rest of `items` only get their messages and
-   * bindings back from the temporary queues and exchanges that hold them.
-   */
+  /** The items that still have to be replaced or declared. The rest only get their messages and bindings back. */
   changedItems: readonly ItemRef[]
 }
 
@@ -140,11 +124,7 @@ export async function resumeRun(client: HttpClient, io: Io, unfinished: Unfinish
   if (failure) throw failure
 }
 
-/**
- * Rolls back the queues of an interrupted replacement, after resuming it has failed with `cause`.
- *
- * @returns `cause` as a partial failure (3), or an IncompleteReplacementError if the rollback fails too
- */
+/** Returns `cause` as a partial failure (3), or an IncompleteReplacementError if the rollback fails too. */
 async function rollBackAfter(run: ReplacementRun, cause: ToolError): Promise<ToolError> {
   let error = new ToolError(cause.message, 'partial', {cause})
   await abortQueues(run, undefined, (item, outcome) => {
@@ -153,13 +133,7 @@ async function rollBackAfter(run: ReplacementRun, cause: ToolError): Promise<Too
   return error
 }
 
-/**
- * Stops shovels and clients from using the queues about to be replaced: deletes `shovels`, and keeps
- * `journal.blockedUsers` from connecting. It first tests that the broker can run a shovel and raises the queues'
- * delivery limits, so that a failure of either step disrupts no client.
- *
- * @returns the ToolError of the step that failed, if any
- */
+/** The test shovel and the delivery limits come first, so that a failure of either disrupts no client. */
 async function stopClients(
   run: ReplacementRun,
   changedItems: readonly ItemRef[],
@@ -182,10 +156,8 @@ async function stopClients(
 }
 
 /**
- * Runs `work`, and then undoes `stopClients`: lets the blocked users connect and recreates `shovels`. If `work` fails,
- * it still does so, except in two cases:
- * - Another rmqctl command has taken over the replacement.
- * - Published messages would be dropped, because a queue or exchange is missing or an exchange may lack its bindings.
+ * Runs `work`, and then undoes `stopClients`, even after a failure, unless the lease is lost or that would drop
+ * messages.
  */
 async function restoringClients<T>(
   io: Io,
@@ -219,10 +191,7 @@ async function restoringClients<T>(
   }
 }
 
-/**
- * Whether the name of a queue or exchange is usable in an API path. A name with a newline, for example, would address
- * another object. For an unusable name, passes the InvalidName error to `onItemDone`.
- */
+/** A name with a newline, for example, would address another object in an API path. */
 function isItemAddressable(item: ReplacementItem, {onItemDone = () => {}}: ReplaceOptions): boolean {
   try {
     assertNoNewline(item.name)
@@ -234,10 +203,7 @@ function isItemAddressable(item: ReplacementItem, {onItemDone = () => {}}: Repla
   }
 }
 
-/**
- * Replaces the exchanges and then the queues in the journal of `run`, and returns whether all were replaced. Call
- * `stopClients` first.
- */
+/** Returns whether all items were replaced. Call `stopClients` first. */
 async function replaceItems(run: ReplacementRun, options: ProgressOptions) {
   const {client} = run
   let remainingCount = run.journal.items.length

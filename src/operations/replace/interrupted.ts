@@ -30,10 +30,7 @@ interface LeftoverMessages {
   tempQueue: QueueSnapshot
 }
 
-/**
- * The `doctor` rules that report what interrupted rmqctl commands have left behind. `temporaryPolicy` and `stagedMessages`
- * read only a `Snapshot`; the others need further requests, and are run by `findInterrupted`.
- */
+/** The `doctor` rules for what interrupted commands leave behind. `findInterrupted` runs those that need requests. */
 export const interruptionRules = {
   replacement: {
     name: 'interrupted-replacement',
@@ -50,10 +47,7 @@ export const interruptionRules = {
         }
       }),
   } satisfies DiagnosticRule<readonly Journal[]>,
-  /**
-   * Reports replacement journals that are invalid, or whose authenticity cannot be verified. This does not make
-   * `doctor` fail, because any user with the policymaker tag could otherwise cause a failure by writing such a journal.
-   */
+  /** This rule does not make `doctor` fail, because any policymaker could cause that by writing such a journal. */
   unverifiedJournal: {
     name: 'unverified-journal',
     category: 'unknown',
@@ -79,11 +73,7 @@ export const interruptionRules = {
         command: deletionMarks.toClearCommandArgs({vhost, name}),
       })),
   } satisfies DiagnosticRule<readonly deletionMarks.DeletionMark[]>,
-  /**
-   * Reports temporary policies that an interrupted command seems to have left behind. rmqctl sets them to raise a
-   * queue's delivery limit, and one counts as left behind if no shovel is moving that queue's messages. This is only a
-   * warning, because the policy may still be in use by a backup, or by a move that is about to start its next shovel.
-   */
+  /** This is only a warning, because a backup, or a move between two shovels, may still be using the policy. */
   temporaryPolicy: {
     name: 'temporary-policy',
     category: 'leak',
@@ -96,10 +86,7 @@ export const interruptionRules = {
           command: ['clear_policy', '-p', vhost, name],
         })),
   } satisfies DiagnosticRule<Snapshot>,
-  /**
-   * Reports messages left in the temporary staging queues through which rmqctl moves messages. This is only a warning,
-   * because a `requeue_messages` that is still running has messages there too.
-   */
+  /** This is only a warning, because a running `requeue_messages` has messages there too. */
   stagedMessages: {
     name: 'messages-in-staging-queue',
     category: 'leak',
@@ -123,11 +110,10 @@ function describeStagedMessages(queue: QueueSnapshot, snapshot: Snapshot) {
 }
 
 /**
- * Returns `doctor` findings for interrupted queue and exchange replacements that no rmqctl command is resuming, messages
- * left in temporary queues, and interrupted exchange deletions.
+ * Returns findings for interrupted replacements and exchange deletions, and for messages left in temporary queues.
  *
  * @param candidates the results of `selectLeftoverMessages` for all snapshots
- * @param vhost the virtual host to check; `undefined` for all
+ * @param vhost `undefined` for all
  */
 export async function findInterrupted(
   client: HttpClient,
@@ -164,10 +150,7 @@ export async function findInterrupted(
   ]
 }
 
-/**
- * Finds the non-empty temporary queues of queue replacements, and pairs each with the queue that its messages belong
- * to.
- */
+/** Pairs each non-empty temporary queue with the queue that its messages belong to. */
 export function selectLeftoverMessages(snapshot: Snapshot): LeftoverMessages[] {
   const tempQueues = snapshot.queues.filter(({name, messages}) => messages && isTemporary(name))
   return tempQueues.flatMap((tempQueue) => {
@@ -179,11 +162,8 @@ export function selectLeftoverMessages(snapshot: Snapshot): LeftoverMessages[] {
 }
 
 /**
- * Rechecks temporary queues that seemed to hold leftover messages, and returns those that still exist. A queue
- * replacement may have finished and deleted its temporary queue in the meantime.
- *
- * Returns an empty array for non-administrators, who may be unable to tell a running replacement from an interrupted
- * one.
+ * A replacement may have finished and deleted its temporary queue in the meantime. Only administrators get a result,
+ * because others may be unable to tell a running replacement from an interrupted one.
  */
 async function confirmLeftovers(client: HttpClient, candidates: readonly LeftoverMessages[]) {
   const leftovers: LeftoverMessages[] = []
@@ -192,11 +172,7 @@ async function confirmLeftovers(client: HttpClient, candidates: readonly Leftove
   return leftovers.length > 0 && session.isAdministrator(await session.whoami(client)) ? leftovers : []
 }
 
-/**
- * Lists the runtime parameters with which RabbitMQ marks an exchange as being deleted, and which an interrupted deletion has
- * left behind. A normal deletion sets one briefly, so only those that persist for a second count. Omits those of temporary
- * exchanges, which rmqctl clears itself.
- */
+/** A normal deletion sets a mark briefly, so only one that lasts a second counts. rmqctl clears its own marks. */
 async function listStaleDeletionMarks(client: HttpClient, vhost?: string): Promise<deletionMarks.DeletionMark[]> {
   const marks = await listIfVisible('parameters', deletionMarks.list(client), [])
   const initialKeys = marks
@@ -207,10 +183,6 @@ async function listStaleDeletionMarks(client: HttpClient, vhost?: string): Promi
   return (await deletionMarks.list(client)).filter((mark) => initialKeys.includes(keyOf(mark)))
 }
 
-/**
- * Whether the replacement with the journal `name` may still be running. True if its lock (`Lease`) is held, or if the
- * user lacks the permission to check the lock.
- */
 const mayBeActive = (client: HttpClient, vhost: string, name: string): Promise<boolean> =>
   isLeaseHeld(client, {vhost, name}).catch((error) => {
     if (error instanceof VhostNotFound) return false

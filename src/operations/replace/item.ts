@@ -3,10 +3,7 @@ import type {BindingIdentity} from '../../client/api/bindings/index.js'
 import type {JsonObject} from '../../lib/json.js'
 import type {PendingRequest} from '../state/orphaned_queue.js'
 
-/**
- * The properties of a queue or an exchange in RabbitMQ's definitions format. The type of a queue is one of its
- * arguments.
- */
+/** A queue or an exchange in RabbitMQ's definitions format. The type of a queue is one of its arguments. */
 export type ResourceDefinition = {
   durable: boolean
   auto_delete: boolean
@@ -16,24 +13,18 @@ export type ResourceDefinition = {
   internal?: boolean
 }
 
-/**
- * A queue or an exchange that must be replaced because the broker cannot change it in place. Items are stored in the
- * journal, so the field names are a persistent format.
- */
+/** A queue or an exchange to replace. Items are stored in the journal, so the field names are a persistent format. */
 export type ReplacementItem = {
   kind: 'queue' | 'exchange'
   vhost: string
   name: string
   from: ResourceDefinition
   to: ResourceDefinition
-  /**
-   * Whether the user accepts that this replacement may lose messages, for example because the new queue has a lower
-   * `max-length`, or because the exchange has publishers.
-   */
+  /** Whether the user accepts the risks, such as a lower `max-length` or the publishers of an exchange. */
   allowsLoss?: boolean
   /**
-   * Whether to delete the queue with its messages if it is unavailable (for example, its node is down) when it is to be
-   * replaced. Set only if it was unavailable during planning, and the user accepted the loss.
+   * Whether to delete the queue with its messages if it is unavailable when it is to be replaced. Set only if it was
+   * unavailable during planning, and the user accepted the loss.
    */
   discardsIfUnavailable?: boolean
   /** The bindings of an unavailable queue that is deleted with its messages, kept until the new queue has them. */
@@ -48,15 +39,9 @@ export type ReplacementItem = {
 
 export type ItemRef = Pick<ReplacementItem, 'kind' | 'vhost' | 'name'>
 
-/**
- * Returns the name of the temporary queue or exchange that holds the messages, bindings and permissions of `name` while that
- * is replaced. The name is deterministic, so that a command that resumes the replacement can find the object.
- */
+/** Names an item's temporary queue or exchange. The name is deterministic, so that a resuming command finds it. */
 export const temporaryObjectName = ({kind, name}: Pick<ReplacementItem, 'kind' | 'name'>): string =>
   `rmqctl-${kind}-${createHash('sha256').update(name).digest('hex').slice(0, 16)}`
 
-/**
- * The result of aborting one replacement. It is `changed` if a queue had vanished (see `wasDeletedByOthers`), or
- * the queue or exchange matches neither its old nor its new definition.
- */
+/** `changed` means that a queue had vanished, or that the object matches neither its old nor its new definition. */
 export type AbortOutcome = 'rolled back' | 'replaced' | 'changed'

@@ -10,38 +10,28 @@ import type {ReplacementItem} from './item.js'
 import {isJournal, isJournalName, isName} from './journal_schema.js'
 
 /**
- * The record from which a later rmqctl command can finish an interrupted replacement of queues and exchanges. It is stored
- * on the broker as a global parameter before the first change, so the field names are a persistent format. Every policymaker
- * can read and write it: it must hold no secret, and must be verified before it is acted on; see `isVerified`.
+ * The journal of a replacement, stored before the first change. Its field names are a persistent format. Every
+ * policymaker can read and write it, so it must hold no secret, and must pass `isVerified` before it is acted on.
  */
 export type Journal = {
-  /** The virtual host of the queues and exchanges being replaced. It also contains the replacement's lock queue (`Lease`). */
   vhost: string
   items: ReplacementItem[]
   /**
-   * The users to keep from connecting during the replacement, with `max-connections: 0`. `limit` is a user's previous
-   * connection limit (`null` for none). It is recorded just before the user is blocked, and removed once it is
-   * restored.
+   * `limit` is the user's previous connection limit (`null` for none). It is recorded just before the user is blocked,
+   * and removed once it is restored.
    */
   blockedUsers: {user: string; limit?: Json}[]
   /** The default queue type to set on the virtual host after all `items` are replaced, before users are unblocked. */
   defaultType?: string | undefined
-  /**
-   * Whether shovels may be missing: the replacement deletes those that use the queues being replaced, and recreates them at
-   * the end.
-   */
+  /** Whether shovels may be missing: those that use the replaced queues are deleted, and recreated at the end. */
   hasStoppedShovels?: boolean | undefined
   /**
-   * The random ID (`Lease.owner`) of the rmqctl command that last wrote the journal. Every command writes the journal
-   * before its first change, so a different ID means that another command has taken over the replacement.
+   * The `Lease.owner` of the last writer. Every command writes before its first change, so a new ID means a takeover.
    */
   owner?: number
 }
 
-/**
- * A replacement's `Journal` and the name of the global parameter that holds it. The replacement's lock queue (`Lease`), and
- * the user or policy that stores the journal's checksum, have the same name.
- */
+/** A journal and the name of its global parameter, which is also the name of its lease and its checksum store. */
 export interface StoredJournal {
   name: string
   journal: Journal
@@ -51,9 +41,7 @@ export interface StoredJournal {
   hasUnknownFormat?: true
 }
 
-/**
- * A global parameter that is named like a journal, but is invalid or unverified, and what to tell the user about it.
- */
+/** A global parameter that is named like a journal, but is invalid or unverified. */
 export interface UnusableJournal {
   name: string
   /** The arguments of the rmqctl command to suggest to the user, such as `['clear_global_parameter', name]`. */
@@ -66,8 +54,8 @@ export const journalPurpose = 'replacing'
 export const journalPrefix = `rmqctl-${journalPurpose}-`
 
 /**
- * Reads the journals of active and interrupted replacements, sorted by name: `GET /api/global-parameters`. The result is
- * empty for users who may not read global parameters; they cannot write a journal either.
+ * Reads the journals of replacements, sorted by name: `GET /api/global-parameters`. The result is empty for users who
+ * may not read global parameters; they cannot write a journal either.
  */
 export async function readJournals(
   client: HttpClient,
@@ -88,20 +76,13 @@ export async function readJournals(
   return {journals, unusable}
 }
 
-/**
- * Parses a global parameter as the journal of a replacement. Returns `undefined` if its name or its `vhost` field is
- * invalid, and sets `hasUnknownFormat` if any other field is.
- */
 function parseJournal(name: string, value: Json): StoredJournal | undefined {
   if (!isJournalName(name) || !isObject(value) || !isName(value.vhost)) return undefined
   if (isJournal(value)) return {name, journal: value as Journal}
   return {name, journal: {vhost: value.vhost, items: [], blockedUsers: []}, hasUnknownFormat: true}
 }
 
-/**
- * Lists the journals (progress records) of active and interrupted queue and exchange replacements, without verifying them:
- * any policymaker may have forged one, and another rmqctl version may have used an unknown format.
- */
+/** Lists the journals of replacements without verifying them: one may be forged, or have an unknown format. */
 export const listJournals = async (client: HttpClient): Promise<StoredJournal[]> =>
   (await readJournals(client)).journals
 
@@ -109,27 +90,20 @@ export const listJournals = async (client: HttpClient): Promise<StoredJournal[]>
 export const isEmptyJournal = ({items, blockedUsers}: Journal): boolean =>
   items.length === 0 && blockedUsers.length === 0
 
-/**
- * Computes the checksum by which a forged journal is detected. It covers the name and all fields but `owner`, which does not
- * affect what resuming the replacement does.
- */
+/** Computes a journal's checksum. It omits `owner`, which does not affect what resuming the replacement does. */
 export const checksumOf = ({name, journal}: StoredJournal): string =>
   computeChecksum({...journal, name, owner: undefined})
 
 /**
- * Returns where a journal's checksum is stored on the broker, normally in a policy. If the replacement blocks users or
- * sets the default queue type, which only administrators may do, it is stored in a RabbitMQ user instead. A policymaker
- * cannot create users, and so cannot forge a journal that asks for these changes.
+ * Returns the store of a journal's checksum: normally a policy, but a user if the journal asks for changes that only
+ * administrators may make, so that a policymaker cannot forge it.
  */
 export const checksumStoreOf = (client: HttpClient, {name, journal}: StoredJournal): ChecksumStore =>
   journal.blockedUsers.length > 0 || journal.defaultType !== undefined
     ? createUserStore(client, name)
     : createPolicyStore(client, journal.vhost, name)
 
-/**
- * Whether a journal is empty or matches its stored checksum. Any policymaker can write a journal, but storing the checksum
- * needs the rights for the changes that the journal describes; see `checksumStoreOf`.
- */
+/** Whether a journal is empty or matches its stored checksum. */
 export async function isVerified(client: HttpClient, stored: StoredJournal): Promise<boolean> {
   if (stored.hasUnknownFormat) return false
   return isEmptyJournal(stored.journal) || (await checksumStoreOf(client, stored).read()).includes(checksumOf(stored))
@@ -137,8 +111,7 @@ export async function isVerified(client: HttpClient, stored: StoredJournal): Pro
 
 /**
  * Returns `stored` or a newer version of it that passes `isVerified`, or else `undefined`. After a mismatch, the
- * journal is reread, because a running replacement may just have updated it and its checksum. Up to `retries` newer
- * versions are checked.
+ * journal is reread, because a running replacement may just have updated it.
  */
 export async function findVerified(
   client: HttpClient,
@@ -164,9 +137,5 @@ export function describeJournal({vhost, items}: Journal): string {
 export const describeUnknownFormat = (name: string): string =>
   `the journal '${name}' has an unknown format: finish its run with the version of rmqctl that wrote it or, if it is forged, delete it with clear_global_parameter`
 
-/**
- * The warning that shovels may be missing, because a queue replacement deleted them and may not have recreated them.
- * The text has no final full stop.
- */
 export const stoppedShovelsWarning =
   'shovels that use the replaced queues may be missing: apply the definitions files with --only parameters to restore them'

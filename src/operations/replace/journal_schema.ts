@@ -5,16 +5,10 @@ import {temporaryObjectName} from './item.js'
 
 type Value = Json | undefined
 
-/**
- * Whether a name has the length and characters allowed for a journal. Such a name is safe to print in a suggested
- * command.
- */
+/** Whether a name is valid for a journal, and so is safe to print in a suggested command. */
 export const isJournalName = (name: string): boolean => /^[\w-]{1,64}$/.test(name)
 
-/**
- * Whether an object has no fields other than `fields`. It is used to reject journals with unknown fields: another
- * rmqctl version may have recorded unfinished work in them, which this version would skip.
- */
+/** Whether an object has only `fields`. In others, another rmqctl version may have recorded unfinished work. */
 export const hasOnlyFields = (object: object, fields: readonly string[]): boolean =>
   Object.keys(object).every((field) => fields.includes(field))
 
@@ -22,8 +16,8 @@ const journalFields = ['vhost', 'items', 'blockedUsers', 'defaultType', 'hasStop
 const itemFields = ['kind', 'vhost', 'name', 'from', 'to', 'allowsLoss', 'discardsIfUnavailable', 'bindings', 'pending']
 
 /**
- * Whether a value has the shape of a `Journal`, without unknown fields. The bindings and the pending request recorded
- * for a queue must concern only that queue or its temporary queue, so that a forged journal cannot affect other queues.
+ * Whether a value has exactly the shape of a `Journal`. A queue's bindings and pending request must concern only that
+ * queue or its temporary queue, so that a forged journal cannot affect other queues.
  */
 export function isJournal(value: JsonObject): boolean {
   const {vhost, items, blockedUsers, defaultType = 'classic'} = value
@@ -64,8 +58,7 @@ function isItem({kind, vhost, name, from, to, bindings = [], pending}: JsonObjec
 }
 
 /**
- * Whether a value from a journal has exactly the shape of a `ResourceDefinition`. The value becomes the body of a
- * declaration, in which a forged extra field such as `vhost` could address another queue or exchange.
+ * The value becomes the body of a declaration, in which a forged field such as `vhost` could address another object.
  */
 function isDefinition(value: Value): boolean {
   if (!isObject(value)) return false

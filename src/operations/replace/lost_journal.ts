@@ -22,10 +22,7 @@ function selectOrphans(allQueues: readonly ResourceRef[], journals: readonly Sto
     .filter((queue) => /^rmqctl-queue-[0-9a-f]{16}$/.test(queue.name) && !journaledKeys.has(keyOf(queue)))
 }
 
-/**
- * Returns a note with recovery advice, without a final full stop, for each temporary queue in `allQueues` that belongs to
- * none of the replacements in `journals`.
- */
+/** Returns recovery advice, without a final full stop, for each temporary queue that belongs to no journal. */
 export const describeOrphans = (
   client: HttpClient,
   allQueues: readonly ResourceRef[],
@@ -37,11 +34,9 @@ export const describeOrphans = (
   )
 
 /**
- * Rebuilds the journal of an interrupted queue replacement whose journal was deleted, so that its messages can be moved
- * back. It is derived from the orphaned temporary queues: those that none of `journals` accounts for. The result is not
- * stored on the broker.
+ * Rebuilds a deleted journal from the temporary queues that none of `journals` accounts for, without storing it.
  *
- * @returns `undefined` if no queue in the virtual host has an orphaned temporary queue
+ * @returns `undefined` if no queue in the virtual host has such a temporary queue
  * @throws ToolError (75) if a replacement is running in the virtual host, since the temporary queues may belong to it
  */
 export async function reconstructJournal(
@@ -69,10 +64,7 @@ export async function reconstructJournal(
   return {name: `${journalPrefix}${computeChecksum(journal)}`, journal, isReconstructed: true}
 }
 
-/**
- * Deletes the temporary policies of replacements whose journal is gone. A running replacement is never affected, because it
- * writes its journal before it sets any policy.
- */
+/** Deletes the policies of replacements without a journal. A running one writes its journal before any policy. */
 export const clearOrphanedPolicies = ({client, journal}: ReplacementRun): Promise<void> =>
   clearRunPolicies(client, journal.vhost, async (runName) =>
     (await listJournals(client)).every(({name}) => name !== runName),

@@ -20,28 +20,16 @@ import {
 } from './journal.js'
 import {comparedFields, isReplaced} from './queues/definition.js'
 
-/**
- * The queues, exchanges and virtual hosts that a command covers, through its arguments or its definitions files. They
- * select the interrupted replacements to recover.
- */
+/** The objects that a command's arguments or definitions files cover. */
 export interface RunSelection {
   includes(item: ItemRef): boolean
-  /**
-   * Whether the command covers this virtual host. An interrupted replacement is selected by its virtual host only if
-   * its journal lists no queues or exchanges.
-   */
   includesVhost(name: string): boolean
 }
 
-/**
- * Whether a command selects an interrupted replacement for recovery. The command must cover one of the queues or
- * exchanges that the replacement's journal lists. If the journal lists none, the command must cover the journal's
- * virtual host.
- */
+/** Whether a command covers one of a journal's items or, if it has none, its virtual host. */
 export const selectsRun = ({includes, includesVhost}: RunSelection, {vhost, items}: Journal): boolean =>
   items.length === 0 ? includesVhost(vhost) : items.some(includes)
 
-/** A queue or exchange of an interrupted replacement, with its current state on the broker. */
 interface InspectedObject {
   item: ReplacementItem
   exists: boolean
@@ -50,37 +38,23 @@ interface InspectedObject {
   hasTemporaryObject: boolean
 }
 
-/**
- * An unfinished replacement of queues or exchanges: its stored progress (journal), whether that can be trusted, and the
- * current state of its objects on the broker.
- */
+/** The journal of an unfinished replacement, whether it can be trusted, and the live state of its objects. */
 export interface UnfinishedRun extends StoredJournal {
   checksum: string
-  /**
-   * Why resuming or aborting the replacement requires `--trust-journal`, as a clause; for example, the journal does not
-   * match its checksum. `undefined` if the option is not needed.
-   */
+  /** Why resuming or aborting requires `--trust-journal`, as a clause; `undefined` if it does not. */
   distrustReason: string | undefined
-  /** The queues and exchanges being replaced, with their live state. Empty if the virtual host has been deleted. */
+  /** Empty if the virtual host has been deleted. */
   objects: InspectedObject[]
-  /**
-   * The virtual host in which to declare the replacement's lock queue (`Lease`): `journal.vhost`, or any other if that
-   * virtual host has been deleted.
-   */
+  /** The virtual host for the lease: `journal.vhost`, or any other if that has been deleted. */
   leaseVhost: string
-  /**
-   * The users that the interrupted replacement has blocked from connecting, and whose connection limit is still 0.
-   * Empty unless the current user is an administrator.
-   */
+  /** The blocked users whose connection limit is still 0. Empty unless the current user is an administrator. */
   blockedUsers: Journal['blockedUsers']
 }
 
 /**
- * Compares the journal of an unfinished replacement with the broker. Sets `distrustReason` if the journal cannot be verified
- * by its checksum, or names an object outside `selection`. Changes nothing.
+ * Compares a journal with the broker, and distrusts it if it is unverified or names an object outside `selection`.
  *
- * @throws ToolError (77) if the user is not an administrator, and the journal's virtual host is either deleted or
- *   inaccessible to that user
+ * @throws ToolError (77) for a non-administrator, if the journal's virtual host is deleted or inaccessible
  */
 export async function inspectRun(
   client: HttpClient,
@@ -140,11 +114,9 @@ export async function inspectObjects(client: HttpClient, {vhost, items}: Journal
 }
 
 /**
- * Describes the changes that recovering an interrupted replacement would make, as clauses without control characters,
- * such as `deletes the journal and its temporary objects`.
+ * Describes the changes that a recovery would make, as clauses without control characters.
  *
- * @param isPlanned whether the current command's plan declares a given queue or exchange. If so, the recovery declares
- *   that object only if the planned change fails.
+ * @param isPlanned whether the plan declares an object, which the recovery then does only if that change fails
  */
 export function listRecoverySteps(run: UnfinishedRun, isPlanned: (item: ItemRef) => boolean = () => false): string[] {
   if (run.hasUnknownFormat) return ['is refused, because the journal has an unknown format']
@@ -169,8 +141,7 @@ function listObjectSteps({item, exists, hasTemporaryObject}: InspectedObject, is
 }
 
 /**
- * Returns why an interrupted replacement may not be resumed or aborted, as a sentence that starts in lower case: its journal
- * has an unknown format, or needs a `--trust-journal` that was not given. Otherwise returns `undefined`.
+ * Returns why a replacement may not be resumed or aborted, as a sentence that starts in lower case, or `undefined`.
  *
  * @param trustedChecksums the values of `--trust-journal`; `undefined` for a command without that option
  */

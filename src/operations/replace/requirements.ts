@@ -1,9 +1,6 @@
 import type {Requirements} from '../preflight.js'
 
-/**
- * What every queue replacement needs from the broker and the user. If there may be messages to move, the shovel plugin
- * is needed too.
- */
+/** What every queue replacement needs. If there may be messages to move, it needs the shovel plugin too. */
 export const queueReplacementRequirements: Requirements = {
   purpose: 'replace queues',
   features: ['quorumQueues', 'currentCounts'],
@@ -14,15 +11,9 @@ export const queueReplacementRequirements: Requirements = {
   publishes: true,
 }
 
-/**
- * The smallest batch size for replacing queues. Each queue in a batch may need a temporary queue, so batches shrink to
- * this size as a virtual host nears its `max-queues` limit.
- */
+/** Each queue in a batch may need a temporary queue, so batches shrink to this size near the `max-queues` limit. */
 export const minGroupSize = 8
 
-/**
- * Returns for how many extra queues the `max-queues` limit must leave room during a replacement: one lock queue
- * (`Lease`), and a temporary queue for each replaced queue, up to `minGroupSize`.
- */
+/** Counts the queues for which `max-queues` must leave room: the lease, and the temporary queues of one batch. */
 export const countAdditionalQueues = (replacedQueueCount: number): number =>
   1 + Math.min(replacedQueueCount, minGroupSize)

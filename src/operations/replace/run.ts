@@ -27,25 +27,13 @@ import {Lease, waitForLeaseRelease} from './lease.js'
 import type {UnfinishedRun} from './recovery.js'
 import {runTestShovel} from './shovels.js'
 
-/**
- * One command's replacement of queues and exchanges in a virtual host. It stores its progress on the broker (`Journal`) and
- * holds a lock (`Lease`). If it is interrupted, another rmqctl command can finish it once the lock has expired.
- */
+/** One command's replacement of queues and exchanges in a virtual host, with its journal and its lease. */
 export class ReplacementRun {
-  /**
-   * The client for all requests of the replacement. Its writes fail with LeaseLostError once another rmqctl command has
-   * taken over.
-   */
+  /** The client for all requests. Its writes fail with LeaseLostError once another command has taken over. */
   readonly client: HttpClient
-  /**
-   * Whether this command took over an interrupted replacement. The temporary queues may then hold messages that were not
-   * counted when this command checked its plan for message loss.
-   */
+  /** Whether this command took over. The temporary queues may then hold messages that its risk check did not count. */
   readonly isRecovered: boolean
-  /**
-   * Whether the journal stays after a successful `execute`, because some queues or exchanges are left for a later command to
-   * finish or roll back.
-   */
+  /** Whether the journal stays after a successful `execute`, because items are left for a later command. */
   keepsJournal = false
   #shovelProof: Promise<void> | undefined
   readonly #checksums: ChecksumWriter
@@ -67,9 +55,9 @@ export class ReplacementRun {
   }
 
   /**
-   * Starts the replacement that `journal` describes, once no other replacement conflicts with it (see `listConflicts`).
+   * Starts a replacement, once no other conflicts with it.
    *
-   * @throws ToolError (75) if the other replacement is still active after a timeout, (2) if it was interrupted
+   * @throws ToolError (75) if the other is still active after a timeout, (2) if it was interrupted
    */
   static async start(client: HttpClient, journal: Journal): Promise<ReplacementRun> {
     const name = generateTemporaryName(journalPurpose)
@@ -88,10 +76,7 @@ export class ReplacementRun {
     return ReplacementRun.start(client, journal)
   }
 
-  /**
-   * Writes the journal, and then returns whether no other replacement conflicts with this one (see `areConflicting`).
-   * Writing first ensures that of two replacements that start together, at least one sees the other and retries.
-   */
+  /** The journal is written first, so that of two replacements that start together, at least one sees the other. */
   async #isOnlyRun(): Promise<boolean> {
     try {
       await this.#writeEmptyJournal()
@@ -104,12 +89,11 @@ export class ReplacementRun {
   }
 
   /**
-   * Takes over an interrupted replacement once its lock (`Lease`) has expired, and runs `work`. Consent to message loss
-   * is not inherited from the interrupted command: `allowsLoss` and `discardsIfUnavailable` are set to false.
+   * Takes over an interrupted replacement once its lease has expired, and runs `work`. Consent to message loss is not
+   * inherited from the interrupted command.
    *
    * @returns `undefined` if another process has finished the replacement in the meantime
-   * @throws ToolError (75) if the replacement is still active after a timeout, or if its journal has changed since
-   *   `inspectRun` read it
+   * @throws ToolError (75) if it is still active after a timeout, or if its journal has changed since `inspectRun`
    */
   static async recover<T>(
     client: HttpClient,
@@ -134,19 +118,13 @@ export class ReplacementRun {
     }
   }
 
-  /**
-   * Checks with `runTestShovel` that the broker can run shovels in the virtual host of `queue`. Later calls reuse the first
-   * result.
-   */
+  /** Checks that the broker can run shovels in the virtual host of `queue`. Later calls reuse the first result. */
   proveShovels(queue: ResourceRef): Promise<void> {
     this.#shovelProof ??= runTestShovel(this.client, queue)
     return this.#shovelProof
   }
 
-  /**
-   * Stores the journal and its checksum on the broker. Only one write runs at a time; all calls made meanwhile are combined
-   * into one further write.
-   */
+  /** Stores the journal and its checksum. Calls made during a write are combined into one further write. */
   saveJournal = async (): Promise<void> => {
     const write = () => {
       this.#isWriteQueued = false
@@ -166,16 +144,12 @@ export class ReplacementRun {
     })
 
   /**
-   * Writes a placeholder journal, which lists no queues or exchanges and so needs no checksum. A journal's checksum is
-   * stored in a user or policy named after the journal. Call this before creating or deleting that user or policy: if
-   * rmqctl is killed, the placeholder lets a later command find it.
+   * An empty journal needs no checksum. Write it before creating or deleting the checksum store, so that a later
+   * command can find the store if rmqctl is killed.
    */
   #writeEmptyJournal = () => this.#write({vhost: this.journal.vhost, items: [], blockedUsers: []})
 
-  /**
-   * Runs `work`, and then releases the replacement's lock (`Lease`). Deletes the journal unless `work` fails or
-   * `keepsJournal` is set, in which case a later command can resume from it.
-   */
+  /** Runs `work`, and releases the lease. Deletes the journal unless `work` fails or `keepsJournal` is set. */
   async execute<T>(work: () => Promise<T>): Promise<T> {
     try {
       const result = await work()
@@ -196,10 +170,7 @@ export class ReplacementRun {
   }
 }
 
-/**
- * Deletes the temporary policies of the replacements for which `hasEnded` is true. A policy is named `NAME` or
- * `NAME.SUFFIX`, where `NAME` is the name of its replacement's journal.
- */
+/** Deletes the temporary policies, named `JOURNAL` or `JOURNAL.SUFFIX`, of the replacements that have ended. */
 export async function clearRunPolicies(
   client: HttpClient,
   vhost: string,
@@ -218,10 +189,7 @@ const acquireLease = (client: HttpClient, vhost: string, name: string): Promise<
 const findJournal = async (client: HttpClient, name: string) =>
   (await listJournals(client)).find((storedJournal) => storedJournal.name === name)?.journal
 
-/**
- * Whether two replacements must not run together. They conflict if they block the same user. Within one virtual host,
- * they also conflict if they share a queue, or if either replaces an exchange or stops shovels.
- */
+/** Whether two replacements must not run together. */
 export function areConflicting(a: Journal, b: Journal): boolean {
   // The bindings of a replaced exchange are moved away from all queues of the virtual host.
   const sharesObject = (item: ReplacementItem) =>
@@ -234,10 +202,6 @@ export function areConflicting(a: Journal, b: Journal): boolean {
   )
 }
 
-/**
- * Lists the journals of the other replacements that conflict with the given one (see `areConflicting`) or have an unknown
- * format. A journal of another virtual host counts only if `isGenuine` shows that it is not forged.
- */
 async function listConflicts(client: HttpClient, {name, journal}: StoredJournal): Promise<StoredJournal[]> {
   const conflicts: StoredJournal[] = []
   for (const other of await listJournals(client)) {
@@ -248,11 +212,7 @@ async function listConflicts(client: HttpClient, {name, journal}: StoredJournal)
   return conflicts
 }
 
-/**
- * Whether a journal matches its stored checksum, and so is not forged. For a journal in an unknown format, the checksum
- * only has to exist, in a RabbitMQ user named after the journal (see `checksumStoreOf`). That is enough because only an
- * administrator can create users.
- */
+/** For an unknown format, any checksum in the user store is enough, because only an administrator can create users. */
 async function isGenuine(client: HttpClient, stored: StoredJournal): Promise<boolean> {
   if (stored.hasUnknownFormat) return (await createUserStore(client, stored.name).read()).length > 0
   return (await findVerified(client, stored)) !== undefined

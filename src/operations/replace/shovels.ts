@@ -19,8 +19,7 @@ export type ShovelParameter = parameters.Parameter
 /**
  * Lists the dynamic shovels of all virtual hosts that the user can see: `GET /api/parameters/shovel`.
  *
- * @throws ToolError (69) if a shovel's definition is too large to read, and it shares a virtual host with one of `objects`.
- *   In other virtual hosts, such a shovel is omitted.
+ * @throws ToolError (69) if one in a virtual host of `objects` is too large to read. Elsewhere, it is omitted.
  */
 export async function listShovels(client: HttpClient, objects: readonly ResourceRef[]): Promise<ShovelParameter[]> {
   const requiredVhosts = objects.map(({vhost}) => vhost)
@@ -30,11 +29,9 @@ export async function listShovels(client: HttpClient, objects: readonly Resource
 const isSameShovel = (a: ResourceRef) => (b: ResourceRef) => a.vhost === b.vhost && a.name === b.name
 
 /**
- * Whether the source or the destination of a shovel is the queue `item` or its temporary queue, judging by queue name and
- * virtual host.
+ * Whether an end of a shovel is the queue `item` or its temporary queue, judging by name and virtual host.
  *
- * @param location which of the shovel's URIs count: those without a host, which lead to this cluster (`local`), or those
- *   with one (`remote`)
+ * @param location which URIs count: `local` ones have no host, and so lead to this cluster
  */
 export function usesItem(shovel: Pick<ShovelParameter, 'value'>, item: ItemRef, location: 'local' | 'remote'): boolean {
   const names: unknown[] = item.kind === 'queue' ? [item.name, temporaryObjectName(item)] : []
@@ -43,14 +40,10 @@ export function usesItem(shovel: Pick<ShovelParameter, 'value'>, item: ItemRef, 
     .some(({address, vhost}) => vhost === item.vhost && (address === '') === (location === 'local'))
 }
 
-/** Whether a shovel is one of rmqctl's own temporary shovels, in the virtual host of the object being replaced. */
 const isTemporaryShovel = (shovel: ShovelParameter, {vhost}: ItemRef) =>
   shovel.vhost === vhost && isTemporary(shovel.name)
 
-/**
- * Whether a shovel must be stopped while a queue is replaced, because it would redeclare the missing queue with its own
- * settings.
- */
+/** Whether a shovel must be stopped, because it would redeclare the missing queue with its own settings. */
 export const mustStop = (shovel: ShovelParameter, item: ItemRef): boolean =>
   !isTemporaryShovel(shovel, item) && usesItem(shovel, item, 'local')
 
@@ -64,11 +57,9 @@ export function describeUnmanagedShovel(client: HttpClient, {vhost, name}: Resou
 }
 
 /**
- * Lists the shovels that must be deleted while the queues in `items` are replaced, because they would redeclare a missing
- * queue.
+ * Lists the shovels that must be deleted while the queues in `items` are replaced.
  *
- * @param planned the shovels whose deletion was shown to the user in the plan
- * @throws ToolError (2) if any other shovel uses one of the queues
+ * @throws ToolError (2) if one of them is not among the `planned` deletions
  */
 export async function listShovelsToStop(
   client: HttpClient,
@@ -98,11 +89,10 @@ export async function restoreShovels(client: HttpClient, stoppedShovels: readonl
 const probeTimeoutMs = 30_000
 
 /**
- * Proves that the broker can run a shovel: the plugin may be enabled although its supervisor is dead (seen on 4.2.5). The
- * test shovel has `src-delete-after: 0`, so it deletes itself as soon as it has connected.
+ * Proves that the broker can run a shovel: the plugin may be enabled although its supervisor is dead (seen on 4.2.5).
+ * With `src-delete-after: 0`, the shovel deletes itself once it has connected. It is named after `queue`, so that
+ * `finishPendingMoves` finds it after an interruption.
  *
- * @param queue a queue being replaced. The shovel runs in its virtual host and is named after it, so that
- *   `finishPendingMoves` finds the shovel after an interruption
  * @throws ToolError (69) if the shovel has not ended after 30 seconds
  */
 export async function runTestShovel(client: HttpClient, queue: ResourceRef): Promise<void> {
@@ -132,10 +122,7 @@ export async function runTestShovel(client: HttpClient, queue: ResourceRef): Pro
   )
 }
 
-/**
- * Waits for the temporary shovels that rmqctl has left running on the given queues or their temporary queues, for example
- * after an interruption, and deletes those shovels.
- */
+/** Waits for the temporary shovels left running on the queues or their temporary queues, and deletes them. */
 export async function finishPendingMoves(client: HttpClient, items: readonly ItemRef[]): Promise<void> {
   if (!items.some(({kind}) => kind === 'queue')) return
   const isPending = (shovel: ShovelParameter) =>

@@ -33,22 +33,15 @@ export type CurrentNode = {
   isExecuted: boolean
 }
 
-/** The global parameter in which one rolling restart stores its progress. */
 export interface StoredRestartJournal {
   name: string
-  /**
-   * The progress of the rolling restart. `heartbeat` increases with each write to show that rmqctl is still running, and is
-   * `null` once rmqctl has stopped in an orderly way.
-   */
+  /** `heartbeat` increases with each write, and is `null` once rmqctl has stopped in an orderly way. */
   value: Progress & {heartbeat: number | null}
 }
 
 const purpose = 'restarting'
 const heartbeatIntervalMs = 2000
-/**
- * How long the `heartbeat` counter in a restart journal may stay unchanged before another `rolling_restart` command can take
- * over.
- */
+/** How long `heartbeat` may stay unchanged before another command can take over. */
 const leaseTtlMs = 10_000
 
 /** Thrown if another rolling restart is running, or has taken over (exit code 75). */
@@ -60,10 +53,7 @@ export class LeaseHeldError extends ToolError {
 
 const prefix = `rmqctl-${purpose}-`
 
-/**
- * Lists the global parameters that have the name and the fields of a restart journal. Any policymaker can write one;
- * `listUnverified` checks their authenticity.
- */
+/** Any policymaker can write a journal; `listUnverified` checks their authenticity. */
 const listRestartJournals = async (client: HttpClient) =>
   (await parameters.listGlobalByPrefix(client, prefix)).filter(
     ({name, value}) => isJournalName(name) && isProgress(value),
@@ -108,10 +98,8 @@ export async function listUnknownFormats(client: HttpClient): Promise<string[]> 
 const checksumOf = (name: string, progress: Progress) => computeChecksum({...progress, name, heartbeat: undefined})
 
 /**
- * Returns an error message for each restart journal whose checksum was neither stored by an administrator nor passed with
- * `--trust-journal`. A forged journal could make a rolling restart skip nodes, or proceed while one is out of service.
- *
- * @param trustedChecksums the values of `--trust-journal`
+ * Returns an error message for each journal whose checksum was neither stored by an administrator nor passed with
+ * `--trust-journal`. A forged one could make a rolling restart skip nodes, or proceed while one is out of service.
  */
 export async function listUnverified(
   client: HttpClient,
@@ -152,11 +140,9 @@ export async function listInterrupted(client: HttpClient): Promise<StoredRestart
 }
 
 /**
- * Stores the progress of a rolling restart in a global parameter.
- *
- * The parameter is also a lock (lease) against concurrent rolling restarts, and is rewritten periodically to renew it.
- * Each rolling restart first writes its own parameter and then looks for others, so if two start together, at least one
- * notices. A queue cannot serve as the lock, as it does for `convert_queues`, because it would go down with its node.
+ * The journal of a rolling restart, which is rewritten periodically to serve as its lease too: a queue would go down
+ * with its node. Each run writes its own journal before it looks for others, so if two start together, at least one
+ * notices.
  */
 export class RestartJournal {
   readonly name = generateTemporaryName(purpose)
@@ -182,7 +168,7 @@ export class RestartJournal {
     this.#predecessors = predecessors
   }
 
-  /** Whether another `rolling_restart` command has taken over this restart, so that this one must stop. */
+  /** Whether another command has taken over, so that this one must stop. */
   get isLost(): boolean {
     return this.#isLost
   }
@@ -217,10 +203,7 @@ export class RestartJournal {
     await this.#pendingWrite
   }
 
-  /**
-   * Stops the heartbeat and deletes the journal. With `keepsProgress`, marks it as stopped instead, so that a later
-   * `rolling_restart` can resume from it, unless one has already taken over.
-   */
+  /** Stops the heartbeat and deletes the journal or, with `keepsProgress`, marks it as stopped for a later run. */
   async close({keepsProgress}: {keepsProgress: boolean}): Promise<void> {
     clearInterval(this.#timer)
     await this.#pendingWrite?.catch(() => {})

@@ -16,10 +16,10 @@ const causeTexts = {
 } as const
 
 /**
- * Lists the messages that are lost when nodes restart. Transient messages are known only from the statistics.
+ * Lists the messages that are lost when the `stopping` nodes restart. Transient ones are known only from the
+ * statistics.
  *
  * @param nodeNames all cluster members
- * @param stopping the nodes that restart
  * @see https://www.rabbitmq.com/docs/queues#durability
  */
 export function listLosses(
@@ -49,8 +49,8 @@ function findLoss(
 }
 
 /**
- * Counts the transient messages of a queue. The broker collects `messages` and `messages_persistent` on separate timers
- * (seen on 3.10.8 and 4.2.5), so their difference is reliable only for a queue whose length does not change.
+ * The broker collects `messages` and `messages_persistent` on separate timers (seen on 3.10.8 and 4.2.5), so their
+ * difference is reliable only for a queue whose length does not change.
  */
 function countTransient(queue: ObservedQueue): Count {
   const {messages, messages_persistent: persistent, consumers} = queue.statistics
@@ -61,9 +61,7 @@ function countTransient(queue: ObservedQueue): Count {
 }
 
 /**
- * Whether the statistics of a queue prove that it has transient messages. Either its total and persistent byte counts
- * differ, or it has more messages in RAM than persistent ones, which also detects messages with an empty body.
- * Comparing `messages` with `messages_persistent` would be unreliable, because they are collected at different times.
+ * Whether the statistics prove that there are transient messages. `messages_ram` also reveals those with an empty body.
  */
 const reportsTransient = ({statistics}: ObservedQueue): boolean =>
   statistics.message_bytes !== statistics.message_bytes_persistent ||

@@ -6,10 +6,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import {formatList} from '../../lib/text.js'
 
-/**
- * The operating system process of a node, as the management statistics describe it. Comparing two readings reveals a
- * restart.
- */
+/** The operating system process of a node, from the statistics. Comparing two readings reveals a restart. */
 export type NodeProcess = {
   /** The RabbitMQ version, such as `4.2.5`. */
   version: string
@@ -69,8 +66,7 @@ export const listVersions = (states: readonly NodeState[]): string[] =>
   states.flatMap(({process}) => process?.version ?? [])
 
 /**
- * Whether a node has restarted between two readings, as shown by a new process ID. In a container the ID stays the
- * same, so the uptime is checked too: it must have decreased, or have changed to less than `elapsedMs`.
+ * Whether a node has restarted. In a container the process ID stays the same, so the uptime is checked too.
  *
  * @param elapsedMs a lower bound for the time since `before` was observed
  */
@@ -92,10 +88,8 @@ export function describeOutOfService({
 }
 
 /**
- * Lists the problems that make it unsafe to stop a node now: nodes that are out of service, network partitions and
- * alarms (`GET /api/health/checks/alarms`). Each is a clause such as `node rabbit@mq1 has a memory alarm`.
- *
- * @param exempt a node that is not reported for being out of service
+ * Lists, as clauses, the problems that make it unsafe to stop a node now: partitions, alarms
+ * (`GET /api/health/checks/alarms`), and nodes other than `exempt` that are out of service.
  */
 export async function listClusterProblems(
   client: HttpClient,
@@ -122,10 +116,7 @@ export interface NodeCommand {
   run(timeoutMs: number): Promise<string | undefined>
 }
 
-/**
- * The programs that restart, drain and revive a node, which the management API cannot do. `drain` and `revive` exist
- * only with --via.
- */
+/** The programs for what the management API cannot do. `drain` and `revive` exist only with --via. */
 export interface NodeCommands {
   restart: NodeCommand
   drain?: NodeCommand

@@ -30,10 +30,7 @@ import {fetchNodeStates, listClusterProblems, listVersions, type NodeCommands, t
 import {fetchObservedQueues, hasSingleCopy, type ObservedQueue} from './queues.js'
 import {listQuorumRisks} from './replicas.js'
 
-/**
- * What a rolling restart needs from the broker and the user. A restart is recognised by the uptime, which only the
- * statistics have.
- */
+/** A restart is recognised by the uptime, which only the statistics have. */
 export const restartRequirements: Requirements = {
   purpose: 'restart nodes safely',
   features: ['healthChecks'],
@@ -50,24 +47,15 @@ export interface RestartOptions {
   targetVersion: string | undefined
   allowsLoss: boolean
   enablesFeatureFlags: boolean
-  /**
-   * The values of --trust-journal: the checksums of restart journals that the user accepts, although rmqctl cannot verify
-   * that an administrator wrote them.
-   */
+  /** The values of --trust-journal. */
   trustedChecksums: readonly string[]
-  /**
-   * The time limit for each step, such as a wait for `canStop`, a drain or the final wait for the cluster. The restart
-   * command and the wait for the node to return count as one step.
-   */
+  /** The time limit for each step. The restart command and the wait for the node to return count as one step. */
   timeoutMs: number
 }
 
 export interface PlannedNode {
   name: string
-  /**
-   * The RabbitMQ version that the node last reported. `undefined` if it has reported none to this command, for example
-   * because it has been down.
-   */
+  /** The version that the node last reported to this command; `undefined` if none, as when it has been down. */
   version: string | undefined
   commands: NodeCommands
   status: 'pending' | 'skipped' | 'restarted' | 'failed'
@@ -81,15 +69,9 @@ export interface RestartPlan {
   cluster: string
   /** The nodes in the order of their restart. `RestartRun` updates the `status` of each as it proceeds. */
   nodes: PlannedNode[]
-  /**
-   * The node that serves the management API, if only one URL is configured. The API is unreachable while it is drained or
-   * down.
-   */
+  /** The serving node, if only one URL is configured. The API is unreachable while it is drained or down. */
   apiNode: string | undefined
-  /**
-   * The non-exclusive classic queues without mirrors on the nodes that are to be restarted. They are unavailable while
-   * their node restarts, and are lost if they are not durable.
-   */
+  /** The non-exclusive classic queues without mirrors on the nodes that are to be restarted. */
   singleCopyQueues: ObservedQueue[]
   /** Whether the broker may confirm and drop messages for `singleCopyQueues` while they are unavailable. */
   dropsPublishes: boolean
@@ -104,10 +86,7 @@ export interface RestartPlan {
   interrupted: StoredRestartJournal[]
 }
 
-/**
- * How long after its start an interrupted rolling restart can be resumed. Running the same command later starts again
- * with all nodes, since the user probably intends a new restart.
- */
+/** A later run starts again with all nodes, since the user probably intends a new restart. */
 const maxResumeAgeMs = 24 * 3_600_000
 
 /**
@@ -163,9 +142,8 @@ export async function planRestart(client: HttpClient, options: RestartOptions): 
 }
 
 /**
- * Returns the initial progress of a rolling restart, such as which nodes are already done. The progress of the latest
- * interrupted restart is reused if it had the same --exec and --upgrade-to, and is newer than `maxResumeAgeMs`.
- * Otherwise no node counts as done, and a node that was left out of service is restarted first.
+ * Reuses the progress of a recent restart with the same --exec and --upgrade-to. Otherwise no node counts as done, and
+ * a node that was left out of service is restarted first.
  */
 function resumeProgress(
   interrupted: readonly StoredRestartJournal[],
@@ -207,12 +185,7 @@ async function planNode(
   return {...node, status: 'pending'}
 }
 
-/**
- * Fetches all queues with their statistics, which show the transient messages that a restart would lose.
- *
- * @param isNeeded whether the statistics must be current. If so, and those of a classic queue may be outdated, it waits
- *   for a refresh and fetches the queues again.
- */
+/** @param isNeeded whether the statistics, which show the transient messages, must be current */
 async function fetchSettledQueues(client: HttpClient, {isNeeded}: {isNeeded: boolean}): Promise<ObservedQueue[]> {
   const queues = await fetchObservedQueues(client)
   if (!isNeeded || !queues.some(hasOutdatedStatistics)) return queues
@@ -255,10 +228,7 @@ function listUnknownLag(states: readonly NodeState[], queues: readonly ObservedQ
   ]
 }
 
-/**
- * The rules of `check_upgrade` that do not block a rolling upgrade, because `rolling_restart` checks the readiness of nodes
- * and synchronises mirrors itself.
- */
+/** These rules do not block, because `rolling_restart` checks readiness and synchronises mirrors itself. */
 const handledRules = [...readinessRules, unsynchronisedMirrorsRule]
 
 async function findUpgradeBlockers(

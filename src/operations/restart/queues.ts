@@ -7,10 +7,7 @@ import {needsQuorum} from '../../model/queue.js'
 import {availabilityFields, isAvailable} from '../../model/queue_counts.js'
 import {keyOf} from '../../model/topology.js'
 
-/**
- * A queue with its current message count and replicas. `statistics` has the fields from the management statistics, which lag
- * by seconds and are absent for a new queue.
- */
+/** A queue with its current count and replicas. `statistics` lag by seconds, and are absent for a new queue. */
 export type ObservedQueue = Queue & {statistics: Partial<Queue>}
 
 const replicaFields = ['members', 'online', 'slave_nodes', 'synchronised_slave_nodes']
@@ -29,8 +26,7 @@ const statisticsFields = [
 ]
 
 /**
- * Fetches the queues of all virtual hosts, sorted. It merges three `GET /api/queues` requests: one for the message
- * totals, one for the statistics, and one with neither for the current mirrors. The mirrors need their own request,
+ * Fetches the queues of all virtual hosts, sorted, with three `GET /api/queues` requests. The mirrors need their own,
  * because the response with totals has outdated ones (seen on 3.13.7).
  */
 export async function fetchObservedQueues(client: HttpClient): Promise<ObservedQueue[]> {
@@ -62,8 +58,7 @@ export async function fetchObservedQueues(client: HttpClient): Promise<ObservedQ
 }
 
 /**
- * Returns how many mirrors the policy of a classic queue asks for, or `undefined` if the queue's statistics do not include
- * that policy yet.
+ * Returns how many mirrors a queue's policy asks for; `undefined` if its statistics lack that policy so far.
  *
  * @param nodeNames all cluster members
  * @see https://www.rabbitmq.com/docs/3.13/ha#mirroring-arguments
@@ -78,10 +73,7 @@ export function countRequiredMirrors(queue: ObservedQueue, nodeNames: readonly s
   return undefined
 }
 
-/**
- * Whether a queue has no mirrors, and its policy asks for none. False for a quorum queue or a stream, even with one
- * member.
- */
+/** Whether a queue has no mirrors, and its policy asks for none. False for any quorum queue or stream. */
 export const hasSingleCopy = (queue: ObservedQueue, nodeNames: readonly string[]): boolean =>
   !needsQuorum(queue) && !queue.slave_nodes?.length && countRequiredMirrors(queue, nodeNames) === 0
 

@@ -20,17 +20,10 @@ import {fetchObservedQueues} from './queues.js'
 import {listQuorumRisks, ReplicaMonitor} from './replicas.js'
 import {type Check, StepFailed, summarize} from './wait.js'
 
-/**
- * How long a node may keep running after its restart command has returned, as with `reboot`. A node that runs on for
- * longer was not restarted.
- */
+/** How long a node may keep running after its restart command has returned, as with `reboot`. */
 export const stopGraceMs = 30_000
 
-/**
- * Finds the state of a node.
- *
- * @throws StepFailed if it has left the cluster
- */
+/** Finds the state of a node. Throws StepFailed if it has left the cluster. */
 export function findState(states: readonly NodeState[], name: string): NodeState {
   const state = states.find((node) => node.name === name)
   if (!state) throw new StepFailed(`node ${name} is no longer a member of the cluster`)
@@ -38,12 +31,9 @@ export function findState(states: readonly NodeState[], name: string): NodeState
 }
 
 /**
- * Creates the check that a node can be stopped: all nodes are in service without alarms or partitions, the replicas on
- * the other nodes have caught up, and no queue or exchange is being replaced. Stopping the node must lose no quorum
- * and, without `allowsLoss`, no messages.
+ * Creates the check that a node can be stopped without losing a quorum or, unless `allowsLoss` is set, messages.
  *
- * @param current the journal entry of the node if its restart has already begun, otherwise `null`. With an entry, the
- *   node itself may be drained or down.
+ * @param current the node's journal entry, if its restart has begun. The node itself may then be drained or down.
  */
 export function canStop(name: string, {allowsLoss}: RestartOptions, current: CurrentNode | null): Check {
   const replicas = new ReplicaMonitor((node) => node !== name)
@@ -69,9 +59,8 @@ export function canStop(name: string, {allowsLoss}: RestartOptions, current: Cur
 }
 
 /**
- * Lists the queues and components, such as Khepri, that would lose their quorum if the node `name` stopped. It uses the
- * broker's health check, which reports only on the node that receives the request. If none of the configured URLs leads
- * to `name`, another node may answer, and Raft groups without a member on that node are missed.
+ * The broker's health check reports only on the serving node. If no configured URL leads to `name`, another node may
+ * answer, and Raft groups without a member on that node are missed.
  */
 async function listQuorumCritical(client: HttpClient, name: string): Promise<string[]> {
   const result = await health.checkQuorum((client.hasSeveralUrls && (await client.forNode(name))) || client)
@@ -82,10 +71,7 @@ async function listQuorumCritical(client: HttpClient, name: string): Promise<str
     : [`the quorum check failed: ${result.reason}`]
 }
 
-/**
- * Creates the final `Check` of a rolling restart: all nodes are in service and run the version of --upgrade-to, if given,
- * and all replicas have caught up.
- */
+/** Creates the final check: all nodes are in service and run the target version, and all replicas have caught up. */
 export function isComplete({targetVersion}: RestartOptions): Check {
   const replicas = new ReplicaMonitor(() => true)
   return async (client) => {
@@ -99,11 +85,10 @@ export function isComplete({targetVersion}: RestartOptions): Check {
 }
 
 /**
- * Creates the `Check` that a node has been restarted by the --exec command, serves clients and has caught up. It updates
- * `node.version`. It throws StepFailed if the version is not that of --upgrade-to (without that option, the version before
- * the restart), or if the node has still not stopped after `stopGraceMs`.
+ * Creates the check that a node has restarted, serves clients and has caught up. It updates `node.version`, and throws
+ * StepFailed for an unexpected version, or if the node has not stopped after `stopGraceMs`.
  *
- * @param startedAt when the command was started, as returned by `clock.now()`
+ * @param startedAt the `clock.now()` time at which the command was started
  */
 export function isBack(node: PlannedNode, before: NodeProcess, options: RestartOptions, startedAt: number): Check {
   const {name} = node
@@ -134,7 +119,6 @@ export function isBack(node: PlannedNode, before: NodeProcess, options: RestartO
   }
 }
 
-/** Lists what a restarted node still lacks, as clauses: its listeners, virtual hosts, queues or up-to-date replicas. */
 async function listRecoveryBlockers(
   client: HttpClient,
   state: NodeState,

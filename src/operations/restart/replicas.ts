@@ -38,16 +38,10 @@ export function listQuorumRisks(
   })
 }
 
-/**
- * How long to wait before requesting the synchronisation of a mirror again. The broker does not report that it has
- * given up.
- */
+/** A synchronisation is requested again after this time, because the broker does not report that it has given up. */
 const syncRetryMs = 15_000
 
-/**
- * Tracks whether the replicas of all queues have caught up during a rolling restart, and synchronises the mirrors that lack
- * messages.
- */
+/** Tracks whether the replicas of all queues have caught up, and synchronises the mirrors that lack messages. */
 export class ReplicaMonitor {
   /**
    * For each quorum queue, the Raft log index at which a member counts as caught up. It is fixed at the first index
@@ -92,8 +86,7 @@ export class ReplicaMonitor {
     all.filter((node) => this.#isRelevant(node) && !synchronised.includes(node))
 
   /**
-   * Starts to synchronise the classic queues that have unsynchronised mirrors. At most `concurrency` queues do so at once,
-   * because each is blocked meanwhile and holds a batch of messages in memory.
+   * At most `concurrency` queues synchronise at once, because each is blocked and holds a batch of messages in memory.
    */
   async #synchronise(client: HttpClient, queues: readonly ObservedQueue[]): Promise<void> {
     const isDue = (queue: ObservedQueue) =>
@@ -132,9 +125,7 @@ export class ReplicaMonitor {
   }
 
   /**
-   * Returns why the members of a quorum queue have not all caught up with the leader's Raft log, as a clause, or
-   * `undefined` if they have. It reads the quorum status, because nothing else shows lag: the queue's `online` field
-   * includes drained and recovering members, and the broker's health checks ignore lag.
+   * Only the quorum status shows lag: `online` includes drained and recovering members, and health checks ignore lag.
    */
   async #findLag(client: HttpClient, queue: ObservedQueue, nodeNames: readonly string[]): Promise<string | undefined> {
     const {replicas, isPartial} = await quorumStatus.get(client, queue.vhost, queue.name)

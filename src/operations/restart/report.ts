@@ -10,16 +10,10 @@ import type {ObservedQueue} from './queues.js'
 import type {RestartResult} from './restart.js'
 import {settlingTimeMs} from './wait.js'
 
-/**
- * The most entries that each section of the text output of `rolling_restart` lists. The list of nodes and the JSON
- * output are not truncated.
- */
+/** The most entries in a section of the text output, except the list of nodes. */
 const maxListed = 20
 
-/**
- * Lists, as clauses, what prevents a rolling restart from starting: unmet preconditions, upgrade blockers and, without
- * --allow-data-loss, messages that would be lost.
- */
+/** Lists, as clauses, what prevents a rolling restart from starting. */
 export const listRefusals = (plan: RestartPlan, {allowsLoss}: RestartOptions): string[] => [
   ...plan.refusals,
   ...plan.upgradeBlockers.map((finding) => {
@@ -54,10 +48,6 @@ export function formatPlan(plan: RestartPlan, options: RestartOptions): string[]
     .slice(1)
 }
 
-/**
- * Formats a section of the report as lines: a blank line, the heading and the indented entries. An empty section has no
- * lines.
- */
 function formatSection(heading: string, lines: readonly string[], maxLines = maxListed): string[] {
   const rest = lines.length > maxLines ? [`… and ${lines.length - maxLines} more: --json lists all`] : []
   return lines.length === 0

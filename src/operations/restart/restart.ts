@@ -22,21 +22,15 @@ interface RunContext {
 export interface RestartResult {
   /** Why the rolling restart stopped early, as a clause. `undefined` if it has completed. */
   failure?: string
-  /**
-   * Whether this rolling restart, or the interrupted one that it resumes, has begun to drain or restart any node, or
-   * has passed the final check (`isComplete`).
-   */
+  /** Whether this or the resumed run has begun to drain or restart a node, or has passed the final check. */
   hasBegun: boolean
-  /**
-   * The node that was being drained or restarted when the rolling restart stopped early, and the state in which it was left.
-   */
+  /** The node at which the run stopped early, and the state in which it was left. */
   abandoned?: {node: PlannedNode; state: 'running' | 'revived' | 'drained' | 'down' | 'unknown'}
   enabledFeatureFlags: string[]
   /** The stable feature flags that are still disabled after an upgrade. */
   pendingFeatureFlags: string[]
 }
 
-/** The timeout of the requests and commands that clean up after a failure. */
 const cleanupTimeoutMs = 60_000
 
 /** Restarts the nodes of a plan one at a time, and stops at the first failure. */
@@ -60,10 +54,7 @@ export class RestartRun {
     this.#result = {hasBegun: done.length > 0 || current !== null, enabledFeatureFlags: [], pendingFeatureFlags: []}
   }
 
-  /**
-   * Restarts the pending nodes, updates their status in the plan, and reports a failure in the result. It throws only
-   * for a defect of rmqctl.
-   */
+  /** Restarts the pending nodes, updates the plan, and reports a failure in the result. Only a defect throws. */
   async run(): Promise<RestartResult> {
     const result = this.#result
     let node: PlannedNode | undefined
@@ -98,20 +89,14 @@ export class RestartRun {
     this.#context.onRestarted(node)
   }
 
-  /**
-   * Waits until `canStop` passes for a node, records it in the journal as the node being restarted, and drains it if
-   * there is a drain command (only with --via). Does none of this for a node that an interrupted restart has left down.
-   */
+  /** Waits until the node can be stopped, records it in the journal, and drains it if there is a drain command. */
   async #takeOutOfService({name, commands}: PlannedNode): Promise<CurrentNode> {
     const {progress} = this.#journal
     const resumed = progress.current
     // A node that an earlier run has left down needs its command most, and other replicas may be waiting for it.
     if (resumed && (await this.#findState(name))?.isRunning === false) return resumed
     let needsDrain = false
-    /**
-     * Stores the node's process ID and uptime in the journal, so that this command, or one that resumes it, can tell whether
-     * the node has restarted.
-     */
+    /** The recorded process tells this command, or one that resumes it, whether the node has restarted. */
     const record: Check = async (client) => {
       const {process, isDrained = resumed?.isDrained ?? false} = findState(await fetchNodeStates(client), name)
       const before = process ? {...process, version: resumed?.before.version ?? process.version} : resumed?.before
@@ -171,11 +156,7 @@ export class RestartRun {
     await leaders.rebalance(client.withTimeout(Math.max(options.timeoutMs, cleanupTimeoutMs) / 1000), 'all')
   }
 
-  /**
-   * After a failure or a signal, marks the node that was being restarted as failed, and takes it out of maintenance
-   * mode if it was drained. Does nothing if the node's restart has not begun, or if another `rolling_restart` command
-   * has taken over.
-   */
+  /** After a failure or a signal, marks the current node as failed, and revives it if it was drained. */
   async #abandon(node: PlannedNode, reason: string): Promise<void> {
     const {current} = this.#journal.progress
     if (!current || this.#journal.isLost) return
@@ -194,17 +175,11 @@ export class RestartRun {
     return (await isRevived) ?? false
   }
 
-  /** Fetches the state of a node. Returns `undefined` if a request fails or the node has left the cluster. */
   #findState = (name: string): Promise<NodeState | undefined> =>
     fetchNodeStates(this.#client.withTimeout(cleanupTimeoutMs / 1000))
       .then((states) => findState(states, name))
       .catch(ignoreError(ToolError))
 
-  /**
-   * Stops the periodic writes of the `RestartJournal`. Keeps the journal if the rolling restart has failed midway, so that
-   * it can be resumed, and otherwise deletes it. If the journal cannot be deleted, an otherwise successful restart is
-   * reported as failed.
-   */
   async #closeJournal(): Promise<void> {
     const {failure, hasBegun} = this.#result
     await this.#journal.close({keepsProgress: failure !== undefined && hasBegun}).catch((error) => {

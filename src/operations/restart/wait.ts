@@ -8,16 +8,10 @@ import {poll} from '../../lib/poll.js'
 import type {Io} from '../../output/io.js'
 import {LeaseHeldError} from './journal.js'
 
-/**
- * Checks a condition of the cluster once. Resolves to the reasons to keep waiting, such as `node rabbit@mq2 is down`; none
- * if it holds.
- */
+/** Checks a condition once. Resolves to the reasons to keep waiting, as clauses; none if it holds. */
 export type Check = (client: HttpClient) => Promise<string[]>
 
-/**
- * Thrown to stop a rolling restart after a failed command, a timeout, a signal or a problem that waiting cannot
- * resolve. Its message is the reason, worded as part of a sentence.
- */
+/** Thrown to stop a rolling restart. Its message is the reason, worded as part of a sentence. */
 export class StepFailed extends ToolError {
   constructor(reason: string) {
     super(reason, 'partial')
@@ -44,10 +38,7 @@ export const summarize = ([first, ...others]: readonly string[]): string =>
 export class Waiter {
   /** The prefix of the progress line, such as `rabbit@mq2 (2 of 3)`. */
   label = ''
-  /**
-   * The `clock.now()` time until which `untilSettled` must pause, at least. It is set after the --exec command has run,
-   * because that command may have scheduled a reboot that has not begun yet.
-   */
+  /** The `clock.now()` time until which `untilSettled` pauses at least, because --exec may have scheduled a reboot. */
   notSettledBefore = Number.NEGATIVE_INFINITY
   readonly #client: HttpClient
   readonly #io: Io
@@ -96,12 +87,10 @@ export class Waiter {
   }
 
   /**
-   * Waits for a condition of the cluster, pauses for at least `settlingTimeMs` so that clients can reconnect, and waits
-   * for the condition again. The pause does not count towards the timeout.
+   * Waits for a condition, pauses for at least `settlingTimeMs`, and waits for it again with a new check. The pause
+   * does not count towards the timeout.
    *
-   * @param createCheck creates a new check of the condition for each of the two waits
-   * @param commit an action, such as saving progress, that runs as soon as the second check passes. If it returns
-   *   reasons to keep waiting, the check and the action are repeated.
+   * @param commit runs as soon as the second check passes. If it returns reasons to keep waiting, both are repeated.
    */
   async untilSettled(goal: string, createCheck: () => Check, commit: Check): Promise<void> {
     const startedAt = clock.now()
@@ -118,20 +107,13 @@ export class Waiter {
     await this.until(goal, checkAndCommit, startedAt + pauseMs)
   }
 
-  /**
-   * Checks that the restart has not been interrupted.
-   *
-   * @throws StepFailed after a termination signal
-   */
+  /** Throws StepFailed after a termination signal. */
   assertNotInterrupted(): void {
     if (this.#signal.aborted) throw new StepFailed(`it was interrupted by ${this.#signal.reason}`)
   }
 }
 
-/**
- * Runs `check`, and returns its reasons to keep waiting. If there are none but retries have delayed its requests, runs it
- * again, because a node must not be stopped on an outdated result.
- */
+/** Repeats a passed check that retries have delayed, because a node must not be stopped on an outdated result. */
 async function observe(client: HttpClient, check: Check): Promise<string[]> {
   let blockers: string[] = []
   const guard = await runCheck(client, async () => (blockers = await check(client)))
@@ -140,8 +122,7 @@ async function observe(client: HttpClient, check: Check): Promise<string[]> {
 }
 
 /**
- * Turns the error of a request into a reason to keep waiting, because a node that starts or stops also responds with
- * 401, 404 and 500. Rethrows the errors that waiting cannot resolve.
+ * Most errors are a reason to keep waiting, because a node that starts or stops also responds with 401, 404 and 500.
  */
 function toBlocker(error: unknown): string[] {
   const isFinal = [StepFailed, LeaseHeldError, InvalidName, LoginRefused].some(

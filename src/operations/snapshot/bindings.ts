@@ -6,21 +6,16 @@ import type {Queue} from '../../model/queue.js'
 import {bindingFields, Routing, type Topology} from '../../model/routing.js'
 import type {Binding} from '../../model/topology.js'
 
-/**
- * The exchanges, queues and policies of one virtual host, from which `listDeadLetterBindings` finds its dead-letter
- * exchanges. `policies` includes the operator policies.
- */
+/** The objects of one virtual host. `policies` includes the operator policies. */
 interface VhostObjects extends Pick<Topology, 'exchanges'> {
   queues: readonly Pick<Queue, 'arguments'>[]
   policies: readonly NamedPolicy[]
 }
 
 /**
- * Lists the bindings needed to work out where the dead letters of a virtual host go. Normally those are the bindings
- * that are reachable from its dead-letter exchanges.
- *
- * If a route depends on a dead letter's original routing key, all bindings of the virtual host are returned, because a
- * queue's bindings show which keys its messages have. Bindings of the default exchange are never included.
+ * Lists the bindings that are reachable from the dead-letter exchanges of a virtual host. If a route depends on the
+ * original routing key, lists all, because a queue's bindings show which keys its messages have. Bindings of the
+ * default exchange are never included.
  */
 export async function listDeadLetterBindings(
   client: HttpClient,

@@ -17,15 +17,9 @@ export type RateStats<Name extends string> = Partial<Record<`${Name}_details`, M
 
 export type ChannelSnapshot = Channel & {
   message_stats?: RateStats<'publish' | 'drop_unroutable' | 'ack' | 'deliver_get'> & PollCounters
-  /**
-   * Set if the channel is stalled (see `isStalled`), but its statistics samples were not fetched, because they are
-   * fetched for at most 50 channels.
-   */
+  /** Set if the channel is stalled, but is not among the 50 whose samples were fetched. */
   lacksHistory?: true
-  /**
-   * Set only on a channel that still has no message counts after `awaitChannelCounts`. It is `true` if the counts did
-   * not arrive in time, and `false` if the channel was opened too late to be waited for.
-   */
+  /** Set only if `awaitChannelCounts` got no counts: `true` after waiting, `false` if the channel opened too late. */
   isOverdue?: boolean
 }
 
@@ -62,10 +56,6 @@ const tenMinutesQuery = {
   columns: 'message_stats.ack_details.samples,message_stats.deliver_get_details.samples',
 }
 
-/**
- * Runs a request for the statistics samples of a queue or a channel. Returns `undefined` if the object no longer exists, or
- * if its name is not a valid path segment.
- */
 const findHistory = <T>(fetchHistory: () => Promise<T>): Promise<T | undefined> =>
   ignoreNotFound(Promise.resolve().then(fetchHistory)).catch(ignoreError(InvalidName))
 
@@ -104,9 +94,8 @@ export const isStalled = (channel: ChannelSnapshot) =>
 export const lacksCounts = (channel: Channel) => countOf(channel, 'messages_unacknowledged') === 'unknown'
 
 /**
- * Lists channels with `list`, and waits up to `collectionDelayMs` for new channels to report how many unacknowledged
- * messages they have. It does not wait for channels opened after the first listing, since a busy broker always has new
- * ones.
+ * Lists channels, and waits up to `collectionDelayMs` for their first counts. It does not wait for those opened after
+ * the first listing, since a busy broker always has new ones.
  */
 export async function awaitChannelCounts(
   client: HttpClient,
@@ -168,11 +157,8 @@ export async function addQueueHistories(
 }
 
 /**
- * Adds ten minutes of delivery and acknowledgement samples to the 50 longest queues that seem stalled:
- * `GET /api/queues/{vhost}/{name}` for each. A queue seems stalled if its consumers hold messages, but none was delivered or
- * acknowledged in the last minute.
- *
- * @returns all queues, in the same order
+ * Adds ten minutes of samples to the 50 longest queues whose consumers hold messages, but had no delivery or
+ * acknowledgement in the last minute: `GET /api/queues/{vhost}/{name}` for each. Returns all queues, in order.
  */
 export function addLongHistories(client: HttpClient, queues: readonly QueueSnapshot[]): Promise<QueueSnapshot[]> {
   const stalled = queues

@@ -6,11 +6,9 @@ import {countBy, groupBy} from '../../lib/collections.js'
 import {type LimitUsage, listIfVisible, type Snapshot} from './snapshot.js'
 
 /**
- * Returns a function that adds the limits of virtual hosts and users to each snapshot of a cluster, with their usage:
- * `GET /api/vhost-limits[/{vhost}]` and `GET /api/user-limits[/{user}]`.
- *
- * If only one virtual host is checked, only the users that are connected to it are included. Their connections to all
- * virtual hosts count: `GET /api/connections`.
+ * Returns a function that adds the limits of virtual hosts and users, with their usage, to each snapshot of a cluster:
+ * `GET /api/vhost-limits[/{vhost}]` and `GET /api/user-limits[/{user}]`. For one virtual host, only its connected users
+ * are included, but all their connections count: `GET /api/connections`.
  *
  * @see https://www.rabbitmq.com/docs/vhosts#limits
  * @see https://www.rabbitmq.com/docs/user-limits

@@ -42,10 +42,7 @@ export const withLinks = (
   hidden: [...new Set([...snapshot.hidden, ...hidden])].sort(),
 })
 
-/**
- * Lists shovels. A shovel that is defined but reports no state gets the state `not started`. If the broker cannot list
- * the states, every shovel in the result has the state `unknown`.
- */
+/** A defined shovel without a state is `not started`. If the broker cannot list the states, all are `unknown`. */
 async function listAllShovels(
   client: HttpClient,
   vhost: string | undefined,
@@ -65,8 +62,7 @@ async function listAllShovels(
 }
 
 /**
- * Polls until no shovel or federation link is `starting` or `not started`, for at most five seconds. A shovel or link
- * that cannot connect restarts repeatedly, and on 3.10.8 such a shovel never reports another state.
+ * A shovel or link that cannot connect restarts repeatedly, and on 3.10.8 such a shovel never reports another state.
  */
 async function pollWhileStarting<T>(list: () => Promise<T[]>, stateOf: (item: T) => string): Promise<T[]> {
   const until = (items: T[]) => !items.some((item) => ['starting', 'not started'].includes(stateOf(item)))

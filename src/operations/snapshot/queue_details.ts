@@ -43,13 +43,11 @@ const statisticsFields = [
 ]
 
 /**
- * Fetches a queue with its consumers, bindings and last minute of statistics: `GET /api/queues/{vhost}/{name}` and
- * `…/bindings`. Rates are messages per second.
+ * Fetches a queue's details: `GET /api/queues/{vhost}/{name}` and `…/bindings`. Rates are messages per second.
  *
  * @returns `undefined` if the queue does not exist, or is deleted between the requests
  * @throws ToolError (77) if the user may lack access to it
- * @throws QueueUnavailable (69) if the queue's node is down and the broker is older than 3.13. Such a broker returns
- *   neither the details nor the bindings of the queue.
+ * @throws QueueUnavailable (69) if its node is down before 3.13, which returns neither its details nor its bindings
  */
 export async function findDetails(client: HttpClient, vhost: string, name: string): Promise<QueueDetails | undefined> {
   await client.awaitStatistics()
@@ -61,7 +59,6 @@ export async function findDetails(client: HttpClient, vhost: string, name: strin
 /** Whether the user is certain to see all policies, as only an administrator is. */
 const seesAllPolicies = async (client: HttpClient) => session.isAdministrator(await session.whoami(client))
 
-/** Fetches the statistics, the bindings and the replicas of a queue. */
 async function fetchParts(client: HttpClient, vhost: string, name: string) {
   const policyFields = (await seesAllPolicies(client)) ? [] : ['effective_policy_definition']
   const query = {...lastMinuteQuery, columns: [...statisticsFields, ...policyFields].join()}
@@ -106,12 +103,9 @@ const toMqttConsumer = (queue: Consumer['queue'], connection: string): Consumer 
 })
 
 /**
- * Fetches a quorum queue or a stream from the management statistics. This is a shortcut for brokers with many queues,
- * where the queue listing is slow. For these queue types, the listing's message counts lag too.
- *
- * @returns `undefined` if the caller must use the listing, for example because:
- * - A node is out of service, so the statistics may be outdated.
- * - The user is not an administrator. Such a user may not see all policies, and so needs the listing's `policy` field.
+ * A shortcut for brokers with many queues, where the listing is slow, and its counts of quorum queues and streams lag
+ * too. Returns `undefined` if the listing is needed: the statistics may be outdated while a node is out of service, and
+ * a non-administrator, who may not see all policies, needs the listing's `policy` field.
  */
 async function findInStatistics(client: HttpClient, vhost: string, name: string): Promise<queues.Queue | undefined> {
   if (!(await hasManyQueues(client)) || !(await areAllInService(client))) return undefined

@@ -67,10 +67,7 @@ export interface Snapshot {
   lacksStatistics?: boolean
   /** Whether `management.rates_mode` is `none`. */
   lacksRates?: boolean
-  /**
-   * Whether the snapshot was taken to diagnose one queue without listing all queues, and so may lack the queues that
-   * dead-letter to that queue.
-   */
+  /** Whether the snapshot is for one queue, and so may lack the queues that dead-letter to it. */
   isPartial?: boolean
   /** Whether the snapshot covers one virtual host of a cluster that is too large to read at once. */
   isSplit?: boolean
@@ -81,10 +78,7 @@ export interface LimitUsage {
   owner: {kind: 'vhost' | 'user'; name: string}
   resource: 'connection' | 'channel' | 'queue'
   limit: number
-  /**
-   * The number of connections, channels or queues in use. It is a lower bound if the user cannot see all connections, or if
-   * some have no statistics yet.
-   */
+  /** A lower bound if the user cannot see all connections, or if some have no statistics yet. */
   used: number
 }
 
@@ -97,10 +91,7 @@ export type ExchangeSnapshot = Exchange & {
   message_stats?: RateStats<'publish_in' | 'publish_out'> & {publish_in?: number}
 }
 
-/**
- * The API fields for a channel's rates of published and of dropped unroutable messages. `avg_rate` is absent if a large
- * cluster is read one virtual host at a time, because no samples are requested then.
- */
+/** `avg_rate` is absent if a large cluster is read one virtual host at a time, without samples. */
 const channelRates = ['publish', 'drop_unroutable'].flatMap((name) =>
   ['avg_rate', 'rate'].map((rate) => `message_stats.${name}_details.${rate}`),
 )
@@ -136,10 +127,7 @@ export async function findIfVisible<T>(name: string, request: Promise<T>, hidden
   }
 }
 
-/**
- * Awaits a list request, and returns an empty array if the resource is unavailable or the user may not see it. In the
- * latter case, its name is appended to `hidden`.
- */
+/** Like `findIfVisible`, but returns an empty array instead of `undefined`. */
 export const listIfVisible = async <T>(resource: string, request: Promise<T[]>, hidden: string[]): Promise<T[]> =>
   (await findIfVisible(resource, request, hidden)) ?? []
 
@@ -147,10 +135,7 @@ export const listIfVisible = async <T>(resource: string, request: Promise<T[]>, 
 export const filterByVhost = <T extends {vhost?: string}>(items: T[], vhost?: string): T[] =>
   items.filter((item) => vhost === undefined || (item.vhost ?? vhost) === vhost)
 
-/**
- * Creates the functions that list the parts of a snapshot. If the user may not see a resource, its list is empty and
- * its name is appended to `hidden`.
- */
+/** Creates the functions that list the parts of a snapshot, each as `listIfVisible` does. */
 export function createSnapshotLists(client: HttpClient, vhost: string | undefined, hidden: string[]) {
   const listInVhost = <T>(resource: VhostResource, query: Record<string, string> = {}) =>
     listIfVisible(resource.replace('-', ' '), listVisible<T>(client, resource, vhost, query), hidden)
@@ -176,16 +161,11 @@ export function createSnapshotLists(client: HttpClient, vhost: string | undefine
 }
 
 /**
- * Takes one or more snapshots of a cluster or a virtual host, and returns the result of `convert` for each. Normally
- * there is one snapshot. A cluster that is too large to read at once gets one per virtual host, provided that the user
- * can read them all. Those snapshots share their nodes and alarms.
+ * Takes a snapshot of a virtual host, or of all that are visible, and returns the result of `convert` for it. A cluster
+ * that is too large to read at once gets one snapshot per virtual host, if the user can read them all.
  *
- * A snapshot takes about a dozen requests: `GET /api/overview`, `/api/nodes` and `/api/health/checks/alarms`, and the
- * connections, channels, queues, consumers, exchanges, policies and operator policies. See `listDeadLetterBindings` for
- * the bindings.
- *
- * @param vhost defaults to all virtual hosts visible to the user
- * @param convert is called with each snapshot and the name of its virtual host, or `undefined` if it covers all of them
+ * A snapshot takes about a dozen requests: `GET /api/overview`, `/api/nodes`, `/api/health/checks/alarms`, and the
+ * connections, channels, queues, consumers, exchanges, dead-letter bindings, policies and operator policies.
  */
 export async function mapSnapshots<T>(
   client: HttpClient,
@@ -235,11 +215,7 @@ export async function takeNodeSnapshot(client: HttpClient): Promise<Snapshot> {
   }
 }
 
-/**
- * Lists channels, and waits until new ones report their unacknowledged messages. Average rates are not requested if the
- * cluster is read one virtual host at a time (`isSplit`), because the broker would then scan all channels of the
- * cluster for every virtual host.
- */
+/** With `isSplit`, average rates would make the broker scan all channels of the cluster for every virtual host. */
 function listCountedChannels(
   client: HttpClient,
   {hidden, isSplit}: Pick<Snapshot, 'hidden' | 'isSplit'>,
@@ -249,11 +225,7 @@ function listCountedChannels(
   return awaitChannelCounts(client, () => list.channels(isSplit ? {} : recentRatesQuery))
 }
 
-/**
- * Adds the queues, exchanges, policies and clients of one virtual host, or of all, to a snapshot of the nodes.
- *
- * @param listedChannels the channels, if the caller has just listed them
- */
+/** Adds the queues, exchanges, policies and clients of one virtual host, or of all, to a snapshot of the nodes. */
 export async function addObjects(
   client: HttpClient,
   base: Snapshot,
@@ -286,9 +258,8 @@ export async function addObjects(
 }
 
 /**
- * Checks that a virtual host was not deleted while its snapshot was taken: `GET /api/vhosts/{vhost}`. Does nothing if
- * all its resources could be listed (`hidden` is empty). Also does nothing for a user without the monitoring tag, to
- * whom a deleted virtual host looks like a missing permission.
+ * Checks that a virtual host with `hidden` resources was not deleted meanwhile: `GET /api/vhosts/{vhost}`. Does nothing
+ * without the monitoring tag, because a deleted virtual host then looks like a missing permission.
  *
  * @throws VhostNotFound (65)
  */
@@ -297,10 +268,7 @@ export async function assertNotDeleted(client: HttpClient, vhost: string, hidden
   if (!(await vhostExists(client, vhost))) throw new VhostNotFound(vhost)
 }
 
-/**
- * Lists the bindings that route the dead letters of a snapshot's queues. It reads each virtual host separately, which takes
- * the broker less time than listing all bindings of the cluster.
- */
+/** Reading each virtual host separately takes the broker less time than listing all bindings of the cluster. */
 async function listBindings(client: HttpClient, {queues, exchanges, policies, operatorPolicies, hidden}: Snapshot) {
   const groupByVhost = <T extends {vhost: string}>(items: T[]) => groupBy(items, ({vhost}) => vhost)
   const [queuesByVhost, policiesByVhost] = [groupByVhost(queues), groupByVhost([...policies, ...operatorPolicies])]
@@ -335,10 +303,8 @@ export const createEmptySnapshot = (version: string): Snapshot => ({
 })
 
 /**
- * Lists the queues of a snapshot.
- *
- * @param usesStatistics whether to read each queue's consumer count and effective policy too, which needs statistics
- *   and takes ten times as long. It is for non-administrators, who may be unable to list all consumers and policies.
+ * @param usesStatistics whether to read consumer counts and effective policies too, which takes ten times as long. It
+ *   is for non-administrators, who may be unable to list all consumers and policies.
  */
 async function fetchQueues(
   client: HttpClient,

@@ -7,11 +7,9 @@ import {keyOf} from '../../model/topology.js'
 import type {QueueSnapshot} from './history.js'
 
 /**
- * Lists queues, and checks those without a running replica again for up to two seconds. A healthy quorum queue looks like
- * that while it is being declared or deleted (seen on 4.2.5). The wait is shortened or skipped if the command's timeout is
- * near. If a later listing fails, the previous one stands.
- *
- * @returns the queues of the first listing. A rechecked queue has its latest state, or is omitted if it has been deleted.
+ * Lists queues, and rechecks those without a running replica for up to two seconds, as the timeout allows. A healthy
+ * quorum queue looks like that while it is being declared or deleted (seen on 4.2.5). A rechecked queue has its latest
+ * state, or is omitted if it has been deleted. If a later listing fails, the previous one stands.
  */
 export async function listSettledQueues(
   client: Pick<HttpClient, 'remainingMs'>,

@@ -10,30 +10,23 @@ import {countOf} from '../../model/queue_counts.js'
 import type {QueueRecord, VhostState} from '../../model/vhost_state.js'
 import * as clients from './clients.js'
 
-/**
- * The exchange types that choose a queue by a hash of the message. The choice depends on the order of the bindings,
- * which the API does not report.
- */
+/** These types choose a queue by a hash and by the order of the bindings, which the API does not report. */
 const hashExchangeTypes = ['x-consistent-hash', 'x-modulus-hash']
 
 /** How clients use and declare the queues of a virtual host, which decides whether replacing a queue breaks them. */
 export interface ClientFacts {
   /**
-   * The messages and clients of each queue, by queue name. `users` are the RabbitMQ users whose clients consume from
-   * the queue or may poll it. `consumerCount` omits consumers without a known user, such as shovels.
+   * By queue name. `users` consume from the queue or may poll it. `consumerCount` omits consumers without a known user,
+   * such as shovels.
    */
   activities: ReadonlyMap<string, QueueActivity & {users: string[]; consumerCount: number}>
-  /**
-   * What decides whether clients can redeclare the queues. It assumes that the virtual host keeps its default queue
-   * type; otherwise apply `withDefaultType`.
-   */
+  /** Assumes that the virtual host keeps its default queue type; otherwise apply `withDefaultType`. */
   declarations: DeclarationRules
 }
 
 /**
- * Fetches how clients use each queue of a virtual host, and the settings that decide whether their redeclarations succeed:
- * `GET /api/consumers/{vhost}`, `/api/vhosts/{vhost}` and its `connections` and `channels`. New clients appear within five
- * seconds.
+ * Fetches how clients use and declare each queue: `GET /api/consumers/{vhost}`, `/api/vhosts/{vhost}` and its
+ * `connections` and `channels`. New clients appear within five seconds.
  *
  * @param state the virtual host, loaded with all queues, exchanges and bindings
  * @throws StatisticsDisabled (69)
@@ -86,10 +79,7 @@ export async function fetchClientFacts(client: HttpClient, state: VhostState): P
 /** The exchanges of Celery's default queue, events and remote control. They outlast its workers. */
 const celeryExchanges = ['celery', 'celeryev', 'celery.pidbox']
 
-/**
- * Finds the queues that look like Celery task queues. Celery binds a task queue to the exchange `celery`, or to an
- * exchange and a routing key with the name of the queue.
- */
+/** Celery binds a task queue to the exchange `celery`, or to an exchange and a routing key named like the queue. */
 function findCeleryQueues({routing, topology}: VhostState): Set<string> {
   if (!celeryExchanges.some((name) => routing.findExchange(name))) return new Set()
   const taskBindings = topology.bindings.filter(
@@ -98,11 +88,7 @@ function findCeleryQueues({routing, topology}: VhostState): Set<string> {
   return new Set(taskBindings.map(({destination}) => destination))
 }
 
-/**
- * Fetches what decides whether queue redeclarations succeed in a virtual host: its default queue type, the broker's
- * `quorum_relaxed_checks_on_redeclaration` setting, and the connected applications that may redeclare queues. The
- * applications (`vhostClients`) are `'unknown'` if statistics are disabled.
- */
+/** Fetches what decides whether redeclarations succeed. `vhostClients` is `'unknown'` without statistics. */
 export async function fetchDeclarationRules(client: HttpClient, state: VhostState): Promise<DeclarationRules> {
   const [settings, connections] = await Promise.all([
     fetchDeclarationSettings(client, state),
@@ -111,10 +97,7 @@ export async function fetchDeclarationRules(client: HttpClient, state: VhostStat
   return {...settings, vhostClients: connections ? listDeclaringClients(connections) : 'unknown'}
 }
 
-/**
- * Lists the external applications (see `listExternalApplications`) whose protocol lets them declare arbitrary queues:
- * all but MQTT and stream protocol clients.
- */
+/** MQTT and stream protocol clients cannot declare arbitrary queues. */
 const listDeclaringClients = (connections: readonly Connection[]) =>
   clients.listExternalApplications(connections.filter(({protocol = ''}) => !/mqtt|stream/i.test(protocol)))
 

@@ -29,10 +29,7 @@ export interface QueueClient {
   consumer?: {exclusive: boolean}
 }
 
-/**
- * Whether a connection's user name is that of an actual user. Shovels and federation links that connect inside the
- * broker without credentials have no user.
- */
+/** Shovels and federation links that connect inside the broker without credentials have no user. */
 const isRealUser = (user: string) => user !== 'none' && user !== ''
 
 /** The connection fields that identify a client application: its name, library, user and host. */
@@ -90,12 +87,7 @@ export const listWithGlobalPrefetch = (
         limit && details ? [details.name] : [],
       )
 
-/**
- * Lists the consuming clients of a virtual host, keyed by queue name: `GET /api/consumers/{vhost}`. Consumers of
- * streams are omitted, as are those without a user (see `isRealUser`).
- *
- * @throws ToolError (77) if the virtual host may exist but the user has no access to it
- */
+/** Omits the consumers of streams, and those without a user. */
 async function listConsumersByQueue(client: HttpClient, vhost: string): Promise<Map<string, QueueClient[]>> {
   const clientsByQueue = new Map<string, QueueClient[]>()
   const fields = ['queue.name', 'channel_details', 'exclusive']
@@ -127,9 +119,8 @@ export async function withAmqp10Owners(client: HttpClient, vhost: string, listed
 }
 
 /**
- * Lists the clients that receive messages from each queue of a virtual host, keyed by queue name: its consumers, and
- * those that may poll it. Requests `GET /api/consumers/{vhost}`, `GET /api/vhosts/{vhost}/channels`, and `GET /api/queues/{vhost}` if
- * a channel polls.
+ * Lists the clients that consume from or may poll each queue, by queue name: `GET /api/consumers/{vhost}`,
+ * `GET /api/vhosts/{vhost}/channels`, and `GET /api/queues/{vhost}` if a channel polls.
  *
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
@@ -155,10 +146,9 @@ const toQueueClient = ({user, name, connection_details: connection}: Channel): Q
 })
 
 /**
- * Lists the clients that may be publishing to the default exchange of a virtual host:
- * `GET /api/exchanges/{vhost}/amq.default` and `GET /api/vhosts/{vhost}/channels`. The API does not report the target queue.
- * Returns an empty array if the exchange has not been used. If the broker collects no message rates, returns every client,
- * since none can be ruled out.
+ * Lists the clients that may be publishing to the default exchange: `GET /api/exchanges/{vhost}/amq.default` and
+ * `GET /api/vhosts/{vhost}/channels`. The API does not report the target queue. Returns none if the exchange has not
+ * been used, and every client if the broker collects no message rates.
  */
 export async function listDefaultExchangePublishers(client: HttpClient, vhost: string): Promise<QueueClient[]> {
   const {message_stats: stats} = (await exchanges.find(client, vhost, '')) ?? {}

@@ -42,10 +42,7 @@ export async function fetchDepth(client: HttpClient, {vhost, name}: ResourceRef)
   return {type: queue.type, messages, messages_ready: ready, messages_unacknowledged: reported ?? messages - ready}
 }
 
-/**
- * Fetches the up-to-date message count of a queue of any type. Returns `'unknown'` for a stream, for an unavailable
- * queue, and before RabbitMQ 3.8.
- */
+/** Fetches an up-to-date message count; `'unknown'` for a stream, for an unavailable queue, and before 3.8. */
 export async function fetchCountIfKnown(client: HttpClient, queueRef: ResourceRef): Promise<Count> {
   const depth = fetchFreshDepth(client, queueRef).catch(ignoreError(QueueUnavailable))
   return (await depth.catch(ignoreError(UnsupportedFeature)))?.messages ?? 'unknown'
@@ -61,11 +58,10 @@ export const newQuorumQueueDelayMs = 1300
 export const quorumRefreshMs = 5500
 
 /**
- * Fetches up-to-date message counts. For a quorum queue, polls until the counts change or the refresh interval has
- * passed.
+ * Fetches up-to-date message counts. For a quorum queue, polls until they change or a tick has passed.
  *
  * @param isSufficient ends the polling early
- * @param since the time after which the counts must have been refreshed, as returned by `clock.now()`
+ * @param since the `clock.now()` time after which the counts must have been refreshed
  * @throws ToolError (65) if the queue does not exist, (69) if it reports no current counts
  */
 export async function fetchFreshDepth(
@@ -82,10 +78,8 @@ export async function fetchFreshDepth(
 }
 
 /**
- * Fetches the total size in bytes of the messages in a queue, after waiting about 10 seconds for the statistics to
- * include all of them. Returns `'unknown'` for a stream, which does not report it, and without statistics.
- *
- * @param since when the wait began, as returned by `clock.now()`, so that many queues can share one wait
+ * Fetches the bytes of a queue's messages, about 10 seconds after the `clock.now()` time `since`, so that the
+ * statistics include all of them. Returns `'unknown'` for a stream, which does not report them, and without statistics.
  */
 export async function fetchMessageBytes(client: HttpClient, {vhost, name}: ResourceRef, since: number): Promise<Count> {
   if (!(await hasStatistics(client))) return 'unknown'
@@ -106,8 +100,7 @@ export const fetchQuorumRefreshMs = cachePerClient(async (client) => {
 })
 
 /**
- * Sleeps until one `quorum_tick_interval` has passed after `since`, a time from `clock.now()`, so that all quorum queues
- * have refreshed their message counts. Reads the interval from `GET /api/config/effective` (cached).
+ * Sleeps until one tick has passed after the `clock.now()` time `since`.
  *
  * @throws ToolError (75) if the timeout would expire first
  */
@@ -117,9 +110,7 @@ export async function awaitQuorumTick(client: HttpClient, since: number): Promis
   if (delayMs > 0) await client.pause('the message counts of quorum queues', delayMs)
 }
 
-/**
- * Records that messages were added to or removed from a quorum queue, whose reported count may not reflect that yet.
- */
+/** A change to the messages of a quorum queue, which its reported count may not reflect yet. */
 export interface PendingCount {
   /** When messages were added to the queue or removed from it, as returned by `clock.now()`. */
   changedAt: number
@@ -128,8 +119,7 @@ export interface PendingCount {
 }
 
 /**
- * Waits until the counts of quorum queues reflect messages that rmqctl has added or removed. Polls each queue until its
- * count changes or equals a non-zero `expected`, for at most one refresh interval (about five seconds) after
+ * Waits until the count of each quorum queue changes or equals a non-zero `expected`, for at most one tick after
  * `changedAt`. Gives up silently if a request fails, or before --timeout would expire.
  */
 export async function awaitPendingCounts(
@@ -160,10 +150,6 @@ class CountWatcher {
     return this.#pending.size === 0
   }
 
-  /**
-   * Reads the message counts of the watched queues once. Stops watching a queue once its count has refreshed, or `refreshMs`
-   * after its messages changed.
-   */
   async update(client: HttpClient, refreshMs: number): Promise<void> {
     for (const [queue, {changedAt}] of this.#pending)
       if (clock.now() >= changedAt + refreshMs) this.#pending.delete(queue)
@@ -180,15 +166,14 @@ class CountWatcher {
   }
 }
 
-/** A queue whose message count, and optionally size in bytes, `fetchVolumes` is to measure. */
 export interface VolumeRequest extends Pick<Queue, 'name' | 'type'> {
   needsBytes: boolean
 }
 
 /**
- * Fetches the message counts and sizes of queues by name, after waiting until they are more recent than `since`, a time
- * from `clock.now()`. A count or size that a queue does not report is `'unknown'`. Sizes are fetched only for the
- * queues with `needsBytes`. They need a longer wait, which is skipped if all those queues are empty.
+ * Fetches the counts and sizes of queues by name, once they are more recent than the `clock.now()` time `since`.
+ * Unreported values are `'unknown'`. Sizes need a longer wait, which is skipped if all queues with `needsBytes` are
+ * empty.
  */
 export async function fetchVolumes(
   client: HttpClient,
@@ -208,10 +193,6 @@ export async function fetchVolumes(
   return fetchCounts(client, vhost, names, new Map(await mapConcurrently(sized, fetchSize)))
 }
 
-/**
- * Fetches the message counts of queues, and returns each with the queue's size in bytes, taken from `sizes` by name. A queue
- * that has been deleted meanwhile, such as a client's reply queue, counts as empty.
- */
 async function fetchCounts(client: HttpClient, vhost: string, names: string[], sizes?: ReadonlyMap<string, Count>) {
   const listAll = async () => {
     const listed = await queues.list(client, vhost, ['name', ...totalFields], {source: 'queue'})
@@ -229,7 +210,6 @@ async function fetchCounts(client: HttpClient, vhost: string, names: string[], s
   return new Map(names.map((name, index) => [name, toVolume(name, records[index])]))
 }
 
-/** Whether two readings of a queue agree in `messages` and in `messages_ready`. */
 const isSameDepth = (a: QueueDepth, b: QueueDepth) => a.messages === b.messages && a.messages_ready === b.messages_ready
 
 /** Returns the number of ready messages in a queue. */

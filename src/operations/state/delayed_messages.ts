@@ -9,10 +9,7 @@ import {loadVhost} from './load.js'
 export const countWithheld = (depth: QueueDepth): number =>
   depth.messages - depth.messages_ready - depth.messages_unacknowledged
 
-/**
- * Says, as a clause, how many delayed messages a queue with the counts `depth` holds; `undefined` if none. Sends no request
- * if all messages are ready or unacknowledged.
- */
+/** Says, as a clause, how many delayed messages a queue with the counts `depth` holds; `undefined` if none. */
 export async function describeDelayed(client: HttpClient, {vhost, name}: ResourceRef, depth: QueueDepth) {
   const withheld = countWithheld(depth)
   if (withheld <= 0 || !(await nodeSupports(client, 'quorumRedeliverySettings'))) return undefined

@@ -44,10 +44,9 @@ export const observeQueues = async (client: HttpClient, refs: readonly ResourceR
   (await mapConcurrently(refs, (queue) => observeQueue(client, queue, known))).flatMap((period) => period ?? [])
 
 /**
- * Waits until quorum queues have refreshed their message counts since their idle periods began. The counts are then
- * exact as long as their Raft logs stay unchanged.
+ * Waits for a tick after the idle periods began. The counts are then exact while the Raft logs stay unchanged.
  *
- * @param lagMs an additional wait, for callers that also read fields from the management statistics, which lag further
+ * @param lagMs an additional wait, for callers that also read the statistics, which lag further
  * @throws ToolError (75) if the timeout would expire first
  */
 export async function awaitExactCounts(client: HttpClient, periods: readonly IdlePeriod[], lagMs = 0): Promise<void> {
@@ -59,11 +58,9 @@ const isStillIdle = async (client: HttpClient, period: IdlePeriod): Promise<bool
   isUnchanged(await findLogPosition(client, period.queue.vhost, period.queue.name), period)
 
 /**
- * Deletes or purges a quorum queue if its Raft log is unchanged since `period` began. A message that arrives between the
- * reading of the log and `write` is lost.
+ * Deletes or purges a quorum queue if it is still idle, and returns whether it did. A message that arrives between the
+ * reading of the log and `write` is lost. `write` must use the client that it is given.
  *
- * @param write sends the deletion or the purge, and must use the client that it is given
- * @returns whether `write` was sent
  * @throws QueueNotFound (64) if the queue has been deleted meanwhile
  */
 export async function writeIfIdle(

@@ -34,12 +34,7 @@ export function describeForeignUri(parameter: JsonObject, vhost: string): string
   return undefined
 }
 
-/**
- * Checks that no shovel or federation upstream to be imported into `vhost` has a local URI that leads to another
- * virtual host of this cluster, such as `amqp:///other`.
- *
- * @throws ToolError (65) if one does, or if a URI is invalid
- */
+/** Throws ToolError (65) if `describeForeignUri` finds a problem in a parameter to be imported into `vhost`. */
 export function assertNoForeignUri(parameters: readonly JsonObject[], vhost: string): void {
   for (const parameter of parameters) {
     const reason = describeForeignUri(parameter, vhost)
@@ -49,9 +44,8 @@ export function assertNoForeignUri(parameters: readonly JsonObject[], vhost: str
 }
 
 /**
- * Returns an error clause if a URI of a shovel or a federation upstream has an `@` after its host part, or else `undefined`.
- * rmqctl redacts everything before the last `@` as credentials, so it would misleadingly show the local URI
- * `amqp:///a?@host/b` as `amqp://****@host/b`.
+ * Returns an error clause if a link's URI has an `@` after its host part. rmqctl redacts everything before the last
+ * `@`, so it would show the local URI `amqp:///a?@host/b` as `amqp://****@host/b`.
  */
 export function describeMisleadingUri(parameter: JsonObject): string | undefined {
   const misleading =

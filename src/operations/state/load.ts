@@ -27,28 +27,20 @@ export interface Needs {
   queues?: readonly string[] | 'all'
   /** The names of the exchanges to load, with everything that they route to. */
   exchanges?: readonly string[] | 'all'
-  /**
-   * Queues that are about to be declared. The loaded `VhostState` has these instead of any existing queues of the same
-   * names.
-   */
+  /** Queues that are about to be declared. They replace any existing queues of the same names in the state. */
   declaredQueues?: readonly QueueDefinition[]
-  /**
-   * All queues of the virtual host, if the caller has just listed them with `recordFields`. This saves `loadVhost` a
-   * request, but leaves the message counts unknown.
-   */
+  /** All queues, if just listed with `recordFields`. This saves a request, but leaves the message counts unknown. */
   listedQueues?: readonly Queue[] | undefined
 }
 
-/**
- * The API fields with a queue's definition and policy. They are cheap to list, as the broker need not query each queue.
- */
+/** These fields are cheap to list, as the broker need not query each queue. */
 export const recordFields = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy']
 const queueFields = [...recordFields, 'messages']
 
 /**
- * Loads the state needed to check a virtual host for message loss: its policies, the queues and exchanges in `needs`,
- * and the dead-letter routes and consumer counts that the check depends on. It does not wait for lagging message counts
- * or sizes; `measureRisks` does. Nothing is cached, so call it again after a write.
+ * Loads the policies, the objects in `needs`, and the dead-letter routes and consumer counts that a risk check depends
+ * on. It does not wait for lagging counts or sizes; `measureRisks` does. Nothing is cached, so call it again after a
+ * write.
  *
  * @throws VhostNotFound (65)
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
@@ -69,11 +61,6 @@ export async function loadVhost(client: HttpClient, vhost: string, needs: Needs)
   return (await loadAll(client, empty, listed, needsRoutes)).withChanges({declaredQueues})
 }
 
-/**
- * Loads the state of a virtual host with all of its queues. Exchanges, bindings and consumer counts are loaded only if
- * `needsRoutes` is set, a queue has a dead-letter exchange, or a policy sets dead-lettering, an alternate exchange or
- * federation.
- */
 async function loadAll(
   client: HttpClient,
   empty: VhostState,
@@ -100,11 +87,8 @@ async function loadAll(
 }
 
 /**
- * Loads the named queues and exchanges one by one, and those that their messages can reach through bindings or
- * dead-lettering.
- *
- * @returns `undefined` if the caller must list the whole virtual host instead: there are more than `maxNamedObjects`
- *   objects, or a node may be down
+ * Loads the named objects one by one, and those that their messages can reach. Returns `undefined` if the whole virtual
+ * host must be listed instead, because there are too many or a node may be down.
  */
 async function loadNamed(
   client: HttpClient,
@@ -165,10 +149,7 @@ async function fetchRecord(client: HttpClient, vhost: string, name: string): Pro
   return queue && toRecord(queue)
 }
 
-/**
- * Converts a queue from the API to a `QueueRecord`. An empty `policy` is omitted, and so counts as unknown: a queue that is
- * down reports no policy, but may have one.
- */
+/** An empty `policy` is omitted, and so counts as unknown: a queue that is down reports none, but may have one. */
 const toRecord = ({policy, ...queue}: Queue): QueueRecord => (policy ? {...queue, policy} : queue)
 
 async function fetchConsumerCount(client: HttpClient, vhost: string, name: string): Promise<Count> {
@@ -176,10 +157,7 @@ async function fetchConsumerCount(client: HttpClient, vhost: string, name: strin
   return queue?.consumers ?? 'unknown'
 }
 
-/**
- * Updates `state` to show which quorum queues have lost quorum because their members are on nodes in maintenance mode.
- * An ordinary queue listing does not reveal that.
- */
+/** An ordinary listing does not reveal that a queue has lost quorum to nodes in maintenance mode. */
 async function withOutages(client: HttpClient, state: VhostState): Promise<VhostState> {
   if (state.queues.every(({type}) => type !== 'quorum') || (await nodes.areAllInService(client))) return state
   const records = new Map(state.facts.queues)

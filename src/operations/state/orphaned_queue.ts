@@ -51,10 +51,7 @@ async function isOrphaned(client: HttpClient, vhost: string, {action, queue: nam
   return true
 }
 
-/**
- * Throws (69) if the node of any replica of a quorum queue is down. A queue that has lost quorum is as unresponsive as a
- * half-declared one, which `removeOrphanedQueue` deletes, but may contain messages.
- */
+/** A queue that has lost quorum is as unresponsive as a half-declared one, but may contain messages. */
 async function assertMembersRunning(client: HttpClient, {vhost, name}: ResourceRef, members: string[] = []) {
   const [liveVhost] = await listNamedVhosts(client, [vhost], ['cluster_state'])
   const states = liveVhost?.cluster_state
@@ -85,10 +82,7 @@ async function probeQueue(client: HttpClient, queue: ResourceRef): Promise<Probe
   return (await poll(probe, {until: isDefined, intervalMs: 500})) ?? 'silent'
 }
 
-/**
- * Converts the error from getting a message in `probeQueue` to a `ProbeResult`. Returns `undefined` for an internal error of
- * the broker, after which the get must be repeated.
- */
+/** Returns `undefined` if the get must be repeated. */
 async function interpretProbeError(
   client: HttpClient,
   queue: ResourceRef,

@@ -16,10 +16,7 @@ interface Split {
   /** The serving node and the nodes that share its metadata. */
   near: string[]
   far: string[]
-  /**
-   * Whether the far nodes are known to be running. Otherwise they are half of the cluster or more, and may be either
-   * stopped or unreachable.
-   */
+  /** Whether the far nodes are known to be running. If not, they are at least half, and stopped or unreachable. */
   isCertain: boolean
 }
 
@@ -47,8 +44,7 @@ const formatRefusal = (split: Split) =>
   `${describeSplit(split)}, and ending it could discard changes. First choose the side to keep, and stop or restart the nodes of the other.`
 
 /**
- * Checks that no network partition is known to split the cluster: `GET /api/nodes`. It always passes for users without the
- * monitoring tag, who cannot see nodes.
+ * Checks that no network partition is known: `GET /api/nodes`. It always passes without the monitoring tag.
  *
  * @throws NothingChanged (69)
  */
@@ -133,10 +129,9 @@ export class PartitionGuard {
 }
 
 /**
- * Runs the work of a command, and then asks its guards whether the changes may be lost. If the work has succeeded only in
- * part, its error is kept, and the risk becomes a warning.
+ * Runs `work`, and then asks the guards, whose `checkBefore` has passed, whether its changes may be lost. After a
+ * partial failure, that is only a warning.
  *
- * @param guards whose `checkBefore` has passed
  * @throws ToolError (3) if the work has succeeded, but its changes may be lost
  */
 export async function withFinalPartitionCheck(

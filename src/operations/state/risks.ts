@@ -28,15 +28,13 @@ import {
 import {type IdlePeriod, type IdlePeriods, observeQueues} from './idle_queues.js'
 import {loadVhost} from './load.js'
 
-/** The causes of risks that arise when a queue is full, whether by `max-length` or by `max-length-bytes`. */
 const fullQueueCauses: readonly Risk['cause'][] = ['displacement', 'rejection', 'flooding']
 
 /**
- * Finds risks of message loss with `findRisks`. If a risk depends on whether a queue reaches a length limit, it
- * measures any unknown message count or size and calls `findRisks` again. Measuring takes about 5 seconds for the
- * counts of quorum queues, and 10 seconds for sizes.
+ * Calls `findRisks`, measures any unknown count or size that a length limit makes relevant, and calls it again.
+ * Measuring takes about 5 seconds for the counts of quorum queues, and 10 seconds for sizes.
  *
- * @param since the time after which counts and sizes must have been refreshed, as returned by `clock.now()`
+ * @param since the `clock.now()` time after which counts and sizes must have been refreshed
  */
 export async function measureRisks(
   client: HttpClient,
@@ -101,10 +99,7 @@ export async function measureChangeRisks(
   return {state: measured, risks: findRisks(measured)}
 }
 
-/**
- * Finds the risks of message loss from changes without waiting for message counts or sizes. A risk that depends on an
- * unknown count or size is kept.
- */
+/** Finds the risks of changes without measuring. A risk that depends on an unknown count or size is kept. */
 export function assumeChangeRisks(
   loaded: VhostState,
   findRisks: (state: VhostState) => Risk[],
@@ -127,10 +122,7 @@ async function withProvenEmpty(client: HttpClient, state: VhostState, idlePeriod
   return state.withFacts({volumes, activity: new Map(names.map((name) => [name, 'idle']))})
 }
 
-/**
- * Lists the queues whose message count or size has to be measured: it is still unknown, and one of `risks` depends on
- * whether a length limit is reached.
- */
+/** Lists the queues whose unknown count or size decides whether they reach a length limit. */
 function listOpenVolumes(state: VhostState, risks: readonly Risk[]): VolumeRequest[] {
   const open = risks.flatMap((risk) => {
     const {cause, name, displaced = []} = risk
@@ -152,10 +144,7 @@ async function withVolumes(client: HttpClient, state: VhostState, requests: Volu
   return state.withFacts({volumes: new Map([...volumes, ...(await fetchVolumes(client, vhost, requests, since))])})
 }
 
-/**
- * Returns `state` with fresh consumer counts for the named queues. Its own counts may miss consumers that were too new for
- * the statistics, and those that only users with the monitoring tag may list.
- */
+/** The counts in `state` may miss consumers that were too new for the statistics, or that need the monitoring tag. */
 async function withCurrentConsumers(client: HttpClient, state: VhostState, names: readonly string[]) {
   const counts = new Map(state.facts.consumers)
   const selected = new Set(names)
@@ -164,10 +153,7 @@ async function withCurrentConsumers(client: HttpClient, state: VhostState, names
   return state.withFacts({consumers: counts})
 }
 
-/**
- * Returns `state` with the `activity` of the named quorum queues set to `unreadable`: the broker does not report their
- * Raft log. Recent traffic then cannot be ruled out, so a message count of 0 does not prove them empty.
- */
+/** Without the Raft log, recent traffic cannot be ruled out, so a count of 0 does not prove a queue empty. */
 function withUnreadableLogs(state: VhostState, names: readonly string[]): VhostState {
   const activity = new Map(state.facts.activity)
   for (const name of names) activity.set(name, 'unreadable')
@@ -199,10 +185,7 @@ function dependsOnSize(state: VhostState, {cause, name, displaced = []}: Risk): 
   return cause === 'max-length-bytes' || retentions.some((each) => Number.isFinite(each.limit('max-length-bytes')))
 }
 
-/**
- * Finds the risks of message loss from moving the messages of a source queue to the named queues, measuring counts and
- * sizes if needed. Each of the named queues may get all the messages.
- */
+/** Measures the risks of moving a queue's messages to the named queues, each of which may get all of them. */
 export async function measureArrivalRisks(
   client: HttpClient,
   state: VhostState,
@@ -245,12 +228,11 @@ export async function fetchUpstreamRisks(
 }
 
 /**
- * Returns how many more messages fit into every queue in `receivers` before one reaches its `max-length` and rejects
- * publishes; `Infinity` if none has such a limit. Exceeding this number can lose messages: a shovel requeues rejected
- * messages in its source queue, and a quorum queue drops them at its delivery limit.
+ * Returns how many more messages fit into every receiver before one rejects publishes at its `max-length`, or
+ * `Infinity`. A shovel requeues rejected messages, and a quorum queue drops them at its delivery limit.
  *
- * @param lossyQueues the receivers whose `max-length` is considered even if their overflow behaviour is `drop-head`
- * @param since the time after which the counts must have been refreshed, as returned by `clock.now()`
+ * @param lossyQueues the receivers whose `max-length` counts even with `drop-head`
+ * @param since the `clock.now()` time after which the counts must have been refreshed
  */
 export async function fetchMinCapacity(
   client: HttpClient,
@@ -268,12 +250,7 @@ export async function fetchMinCapacity(
   return Math.min(...(await Promise.all(capacities)))
 }
 
-/**
- * Checks that the dead-letter queues of a queue are available. The broker drops dead letters routed to a queue that is
- * down.
- *
- * @throws ToolError (69) if a dead-letter queue is unavailable
- */
+/** Throws ToolError (69) if a dead-letter queue of a queue is down, because the broker would drop its dead letters. */
 export async function assertDeadLettersArrive(client: HttpClient, {vhost, name}: ResourceRef): Promise<void> {
   const state = await loadVhost(client, vhost, {queues: [name]})
   const receivers = new Set<string>()
@@ -287,7 +264,6 @@ export async function assertDeadLettersArrive(client: HttpClient, {vhost, name}:
     )
 }
 
-/** Fetches the names of the queues that may receive a queue's dead letters, given its dead-letter exchange and routing key. */
 async function fetchDeadLetterQueues(
   client: HttpClient,
   {vhost, name}: ResourceRef,

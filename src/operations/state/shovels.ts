@@ -10,23 +10,14 @@ import type {Needs} from './load.js'
 /** The runtime parameter of a dynamic shovel. */
 type Shovel = {vhost?: Json; value?: Json}
 
-/**
- * A function that loads the state of a virtual host, for checking a shovel. `needs` selects the queues and exchanges to
- * load. The state includes any planned changes, so it is what the shovel will find when it starts.
- */
+/** Loads the state that a shovel will find when it starts, including any planned changes. */
 type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
 
 /** The source or the destination of a shovel. */
 export interface End {
-  /**
-   * Where each URI in the shovel's `src-uri` or `dest-uri` leads. `address` is the broker's network address, or '' if
-   * the URI has no host, and so leads to this cluster.
-   */
+  /** Where each URI leads. `address` is '' for a URI without a host, which leads to this cluster. */
   locations: {address: string; vhost: string}[]
-  /**
-   * The virtual host of this end of the shovel, if it is known to be on this cluster because one of its URIs has no
-   * host, as in `amqp:///orders`. Otherwise `undefined`, since a URI with a host may lead to another cluster.
-   */
+  /** The virtual host of a URI without a host, such as `amqp:///orders`. Other URIs may lead to another cluster. */
   localVhost: string | undefined
   queue: string | undefined
   exchange: string | undefined
@@ -60,10 +51,8 @@ export async function findForwardedMessages(load: Loader, shovel: Shovel): Promi
 }
 
 /**
- * Finds how a shovel's destination may lose messages (`risks`, which need `--allow-data-loss`), and the queues that may get
- * them (`receivers`). Confirms do not prevent this: the broker also confirms a message that is unroutable, that expires, or
- * that pushes another out of a full queue. If the destination URI has a host, it may lead to another cluster, so nothing is
- * checked and both lists are empty.
+ * Finds the risks at a shovel's destination, and the queues that may get its messages; none if its URI has a host.
+ * Confirms do not help: the broker also confirms a message that is unroutable, expires, or displaces another.
  *
  * @param findDefaultType returns the default queue type at the destination; needed only if its queue may be missing
  */
@@ -102,11 +91,7 @@ function toDeclaredQueue({value}: Shovel, name: string, defaultType: unknown) {
 const rejectionDetail =
   'rejects messages when it is full, and they are dropped unless the ack mode is on-confirm and the source has no delivery limit'
 
-/**
- * Whether a message that the destination rejects stays in the source of a shovel. That requires the ack mode
- * `on-confirm` and a source without a delivery limit. A source that may be on another cluster is assumed to have no
- * limit.
- */
+/** Whether a rejected message stays in the source. One that may be on another cluster is assumed to have no limit. */
 async function keepsRejected(load: Loader, shovel: Shovel): Promise<boolean> {
   if (isObject(shovel.value) && (shovel.value['ack-mode'] ?? 'on-confirm') !== 'on-confirm') return false
   const {localVhost, queue} = toEnd(shovel, 'src')
@@ -116,10 +101,7 @@ async function keepsRejected(load: Loader, shovel: Shovel): Promise<boolean> {
   return !retentions.some((each) => Number.isFinite(each.limit('delivery-limit')))
 }
 
-/**
- * Returns the risk of stopping a shovel whose source is an exchange: its exclusive queue is deleted with any buffered
- * messages.
- */
+/** Returns the risk of stopping a shovel from an exchange: its exclusive queue is deleted with its messages. */
 export function findBufferRisks(shovel: Shovel): Risk[] {
   const {localVhost: vhost = String(shovel.vhost), exchange: name} = toEnd(shovel, 'src')
   return name === undefined ? [] : [toRisk({kind: 'exchange', vhost, name}, {cause: 'shovel', when: 'now'})]

@@ -12,20 +12,15 @@ import {ignoreError, onStatus, ToolError, UnknownOutcome} from '../../lib/errors
 import {mapConcurrently} from '../../lib/parallel.js'
 import {keyOf} from '../../model/topology.js'
 
-/**
- * Whether to create topic bindings by importing definitions: true if the broker uses Mnesia and the user is an
- * administrator. See `selectBindingsToImport` for the reason. Cached per client.
- */
 const shouldImport = cachePerClient(
   async (client) => session.isAdministrator(await session.whoami(client)) && (await usesMnesia(client)),
 )
 
 /**
- * Selects the topic bindings that must be created by importing definitions, because an interrupted `POST /api/bindings`
- * could break them. It selects none unless the user is an administrator and the broker uses Mnesia, according to
- * `GET /api/feature-flags` (cached).
+ * Selects the topic bindings to create by import; none unless the user is an administrator and the broker uses Mnesia
+ * (`GET /api/feature-flags`, cached).
  *
- * Mnesia stores a binding of a topic exchange in two transactions, and the broker skips the second if the request ends
+ * Mnesia stores a topic binding in two transactions, and the broker skips the second if `POST /api/bindings` ends
  * early, as when a node is frozen. The binding is then listed, but routes nothing, and deleting it stops another
  * binding with its key from routing (seen on 3.13.7). An import continues after its request has ended.
  */
@@ -43,11 +38,9 @@ export async function selectBindingsToImport(
 }
 
 /**
- * Creates topic bindings with `POST /api/definitions` if the broker uses Mnesia. There, an interrupted
- * `POST /api/bindings` can leave a binding that routes nothing; see `selectBindingsToImport`. The import may be skipped
- * or refused without an error, so the caller must still create all bindings as usual afterwards.
- *
- * @returns whether the broker has accepted an import
+ * Imports what `selectBindingsToImport` selects, and returns whether the broker accepted an import:
+ * `POST /api/definitions`. It may be skipped or refused without an error, so the caller must still create all bindings
+ * afterwards.
  */
 export async function importTopicBindings(client: HttpClient, bindings: readonly BindingIdentity[]): Promise<boolean> {
   const selected = await selectBindingsToImport(client, bindings)
@@ -59,16 +52,12 @@ export async function importTopicBindings(client: HttpClient, bindings: readonly
   )
 }
 
-/**
- * The timeout for the requests of `isStoredAtomically`, which runs after the creation of a binding was interrupted. It
- * is short, because a frozen node that stalled the creation may stall these requests too.
- */
+/** This timeout is short, because a frozen node that stalled the creation may stall the lookups too. */
 const lookupTimeoutMs = 2000
 
 /**
- * Runs `send`, which creates a binding. If the request is interrupted, warns that it may have left a topic binding that
- * routes nothing (a Mnesia problem; see `selectBindingsToImport`). Importing the binding avoids the problem, but is not
- * always an option: an import needs the administrator tag, and ignores the user's permissions.
+ * Runs `send`, which creates a binding, and warns if an interruption may have left a topic binding that routes nothing.
+ * An import is not always an option: it needs the administrator tag, and ignores the user's permissions.
  *
  * @param send must pass `outcomeIfLost` as an option of its request
  */
@@ -94,18 +83,11 @@ export async function warnIfInterrupted(
   }
 }
 
-/**
- * Creates a binding with `POST /api/bindings`. On Mnesia, an interrupted request can leave a topic binding that routes
- * nothing, so this warns if that may have happened.
- */
+/** Creates a binding with `POST /api/bindings`, and warns if an interruption may have broken it. */
 export const createWithoutImport = (client: HttpClient, binding: BindingIdentity): Promise<void> =>
   warnIfInterrupted(client, binding, (outcomeIfLost) => create(client, binding, outcomeIfLost))
 
-/**
- * Whether the broker is known to store a binding of this exchange in one transaction, so that an interrupted request cannot
- * leave it broken. That holds for all but topic exchanges on Mnesia. Non-administrators cannot see the metadata store, and
- * so get false for every topic exchange.
- */
+/** Non-administrators cannot see the metadata store, and so get false for every topic exchange. */
 async function isStoredAtomically(client: HttpClient, vhost: string, exchange: string): Promise<boolean> {
   const reader = client.withResponseTimeout(lookupTimeoutMs)
   if ((await exchanges.find(reader, vhost, exchange))?.type !== 'topic') return true

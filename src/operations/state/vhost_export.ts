@@ -5,11 +5,10 @@ import type {JsonObject} from '../../lib/json.js'
 import {listUris} from './link_uris.js'
 
 /**
- * Renames the only virtual host of an export to `vhost`, under `vhosts` and in the objects of `vhostCategories`.
+ * Renames the only virtual host of an export to `vhost`.
  *
- * @returns `undefined` unless the definitions list exactly one virtual host, other than `vhost`, and have no objects in another
- * @throws ToolError (65) if the URI of a shovel names the old virtual host. Its host may be this cluster, where the copy
- *   would move the messages of that virtual host.
+ * @returns `undefined` unless the definitions list exactly one other virtual host, and have no objects elsewhere
+ * @throws ToolError (65) if a shovel's URI names the old virtual host, whose messages the copy might then move
  */
 export function renameOnlyVhost(definitions: JsonObject, vhost: string): JsonObject | undefined {
   const [old, ...others] = getItems(definitions, 'vhosts')

@@ -12,8 +12,8 @@ import {ChangeWithheld, checkObjects, checkRisks, type Execution, guardChanges, 
 import {applyStage, isDefaultTypeSwitch} from './stage.js'
 
 /**
- * Applies the changes of a plan in stages and records their outcomes. If a change fails, the later stages are skipped,
- * but other changes of its own stage may still be applied. A ToolError is recorded instead of being thrown.
+ * Applies a plan in stages, and records each ToolError as an outcome. After a failure, later stages are skipped, but
+ * other changes of the same stage may still be applied.
  */
 export async function applyChanges(execution: Execution): Promise<void> {
   const {changes, outcomes, signal} = execution
@@ -88,10 +88,7 @@ function buildStages(execution: Execution): Stage[] {
   ]
 }
 
-/**
- * Applies only the increases among changes of virtual host limits, such as `max-queues`, so that the plan's new queues fit.
- * Decreases are applied later.
- */
+/** Applies only the increases of virtual host limits, so that the plan's new queues fit. Decreases come later. */
 async function raiseLimits(execution: Execution, changes: readonly Change[]): Promise<void> {
   const {outcomes} = execution
   const increases = new Map<Change, JsonObject>()
@@ -114,10 +111,7 @@ async function raiseLimits(execution: Execution, changes: readonly Change[]): Pr
   }
 }
 
-/**
- * Applies the changes of policies or operator policies in steps, ordered by priority (`orderPolicyChanges`). It stops at
- * the first failed step, so that every queue has either its old or its new policy.
- */
+/** Stops at the first failed step, so that every queue has either its old or its new policy. */
 async function applyPolicyChanges(execution: Execution, changes: Change[]): Promise<void> {
   const {outcomes} = execution
   const checkedAt = clock.now()

@@ -6,12 +6,11 @@ import {listDifferences} from '../kinds/values.js'
 import {findUnusableQueues} from '../plan/unusable_queues.js'
 
 /**
- * Creates a queue or an exchange, or does nothing if an identical one exists. It compares the broker's object with
- * `desired` itself, because the broker may accept a redeclaration with different arguments without applying them.
+ * Creates a queue or an exchange unless an identical one exists, and returns whether it did. It compares them itself,
+ * because the broker may accept a redeclaration with different arguments without applying them.
  *
- * @returns whether the object was created
- * @throws ToolError (65) that lists the differing properties, if the object exists with other properties
- * @throws ToolError (69) if a quorum queue has no running replica or has never had a leader, although all nodes are running
+ * @throws ToolError (65) if the object exists with other properties, (69) if a quorum queue has no running replica or
+ *   has never had a leader, although all nodes are running
  */
 export async function declare(client: HttpClient, kind: FindableKind, desired: JsonObject): Promise<boolean> {
   const existing = await kind.find(client, desired)

@@ -22,10 +22,8 @@ export async function parseReviewedPlan(json: string): Promise<JsonObject> {
 }
 
 /**
- * Checks that a plan matches one that was reviewed earlier. Counts, such as of messages and consumers, may have changed
- * since then, and risks may have disappeared.
+ * Checks that a plan matches the reviewed one. Counts may have changed, and risks may have disappeared.
  *
- * @param expected the result of `parseReviewedPlan`
  * @throws ToolError (2) if the plans differ otherwise
  */
 export function assertExpectedPlan(expected: JsonObject, {cluster, plan}: Comparison): void {
@@ -38,10 +36,7 @@ export function assertExpectedPlan(expected: JsonObject, {cluster, plan}: Compar
   throw new NothingChanged('the plan differs from the --expect file. Run diff to see it.')
 }
 
-/**
- * Returns a string that identifies each risk of message loss and each client-breaking change in a JSON plan. `--expect`
- * compares these strings between the reviewed plan and the current one.
- */
+/** Returns a key for each risk and each client-breaking change in a JSON plan. */
 const listRisks = ({changes, losses = []}: JsonObject): string[] => [
   ...(losses as JsonObject[]).map(toRiskKey),
   ...(changes as JsonObject[]).flatMap(({vhost = '', name = '', behaviour = []}) =>

@@ -32,10 +32,7 @@ export function orderPolicyChanges(changes: readonly Change[]) {
 const groupByPriority = (changes: readonly Change[]): Change[][] =>
   [...groupBy(changes, ({item}) => Number(item.priority))].sort(([a], [b]) => a - b).map(([, group]) => group)
 
-/**
- * Whether an updated policy may apply to different queues than before: its pattern, priority, `apply-to` or set of keys
- * changes. Keys matter because a queue ignores a policy with a key that its type does not support.
- */
+/** The keys of a policy matter too, because a queue ignores a policy with a key that its type does not support. */
 function mayChangeCoverage({action, item, live}: Change): boolean {
   if (action !== 'update' || !live) return false
   const coverage = ({pattern = null, priority = null, 'apply-to': applyTo = null, definition}: JsonObject) =>
@@ -44,12 +41,10 @@ function mayChangeCoverage({action, item, live}: Change): boolean {
 }
 
 /**
- * Names the temporary copy of a policy after a hash of its contents, so that a repeated `apply` chooses the same name.
+ * The name is a hash of the policy, so that an `apply` also removes the copy of an interrupted one. A broker with a
+ * busy disk may store that copy only after the next `apply` has made its plan (seen on 4.2.5).
  *
- * This matters after an interrupted `apply`: a broker with a busy disk may store its copy only after the next `apply`
- * has made its plan (seen on 4.2.5). The next `apply` still removes that leftover when it deletes its own copy.
- *
- * @param plannedNames the names to avoid: all policies that the plan changes, including leftover copies that it deletes
+ * @param plannedNames the names to avoid, including those of leftover copies that the plan deletes
  */
 function nameCopy(policy: JsonObject, plannedNames: ReadonlySet<string>): string {
   const hash = createHash('sha256').update(toCanonicalJson(policy)).digest('hex').slice(0, 32)
@@ -59,10 +54,7 @@ function nameCopy(policy: JsonObject, plannedNames: ReadonlySet<string>): string
   }
 }
 
-/**
- * Returns the changes that create and later delete a temporary copy of a policy as it is before an update. The copy keeps
- * queues on their old settings until their new policies are in place.
- */
+/** The copy keeps queues on their old settings until their new policies are in place. */
 function toTemporaryPolicy(
   change: Change,
   plannedNames: ReadonlySet<string>,

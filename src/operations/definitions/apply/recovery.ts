@@ -10,11 +10,7 @@ import {type Change, listNeeds, movesMessages, type Plan, type Recovery, withEff
 import {toReplacementItem} from './replacements.js'
 import type {Execution} from './revalidate.js'
 
-/**
- * Finishes a replacement of queues or exchanges that an earlier run left incomplete.
- *
- * @throws ToolError if `resumeRun` cannot finish it
- */
+/** Finishes an interrupted replacement, or throws the ToolError of `resumeRun`. */
 export async function applyRecovery(
   {client, io, outcomes, allowsLoss}: Pick<Execution, 'client' | 'io' | 'outcomes' | 'allowsLoss'>,
   recovery: Recovery,
@@ -45,12 +41,9 @@ export async function applyRecovery(
 const toKey = ({action, kind, item}: Change) => `${action} ${itemKeyOf(kind, item)}`
 
 /**
- * Checks the second plan of an `apply` run. If the first plan (`initial`) finds interrupted queue replacements, `apply`
- * finishes them and plans again (`plan`).
+ * Checks the plan that `apply` makes after the recoveries of `initial`, and adds the `blockedUsers` of `initial`.
  *
  * @param isReviewed whether `plan` may have only the changes and risks of `initial`, as with `--expect`
- * @returns `plan`, with the `blockedUsers` of `initial` added. These users' clients must be disconnected during a
- *   replacement, but `plan` may miss them: they have only just been unblocked, and are not in the statistics yet.
  * @throws NothingChanged, which is reported as a partial change (3), if `plan` has unreviewed changes or risks, or
  *   finds another interrupted replacement
  */
@@ -73,11 +66,7 @@ export function continuePlan(plan: Plan, initial: Plan, {isReviewed}: {isReviewe
   return {...plan, changes}
 }
 
-/**
- * Merges two plans for the final report. If `apply` finds interrupted replacements (`recoveries`), it finishes them and
- * plans again. `plan` is the new plan, and the second parameter is the initial one. Changes that only the initial plan has
- * are marked as done.
- */
+/** Merges the initial plan into `plan` for the final report, and marks the changes that `plan` lacks as done. */
 export function withRecoveries(plan: Plan, {changes, recoveries, unchanged}: Plan, outcomes: Outcomes): Plan {
   const laterKeys = new Set(plan.changes.map(({kind, item}) => itemKeyOf(kind, item)))
   const recovered = changes.filter(({kind, item}) => !laterKeys.has(itemKeyOf(kind, item)))

@@ -11,9 +11,8 @@ import {toRiskObject} from '../plan/replacement_risks.js'
 import {checkRisks, type Execution, revalidate} from './revalidate.js'
 
 /**
- * Replaces queues and exchanges, one virtual host at a time, and records the outcomes. If `changes` includes a change
- * of a virtual host's default queue type, it is applied in the same step. While the default and a queue's type differ,
- * clients that omit `x-queue-type` cannot redeclare the queue.
+ * Replaces queues and exchanges, one virtual host at a time. Its default queue type changes in the same step, because
+ * clients that omit `x-queue-type` cannot redeclare a queue whose type differs from the default.
  */
 export async function applyReplacements(execution: Execution, changes: Change[]): Promise<void> {
   for (const group of groupValues(changes, vhostNameOf)) {
@@ -30,11 +29,7 @@ export async function applyReplacements(execution: Execution, changes: Change[])
   }
 }
 
-/**
- * Replaces the queues and exchanges of one virtual host, and records the outcomes.
- *
- * @param checkedAt when `checkRisks` began, as returned by `clock.now()`
- */
+/** @param checkedAt the `clock.now()` at which `checkRisks` began */
 async function replaceInVhost(execution: Execution, changes: Change[], checkedAt: number) {
   const {client, io, outcomes, signal, allowsLoss} = execution
   const vhostChange = changes.find(({kind}) => kind === vhost)
@@ -86,10 +81,7 @@ async function replaceInVhost(execution: Execution, changes: Change[], checkedAt
   }
 }
 
-/**
- * Converts a planned replacement of a queue or an exchange to the old and new definitions that `replaceAll` takes. A queue
- * keeps its current type if the definitions file specifies none.
- */
+/** Converts a planned replacement for `replaceAll`. A queue keeps its type if the file specifies none. */
 export function toReplacementItem({kind, item, live = {}, effects: {outage}}: Change): ReplacementItem {
   const toResourceDefinition = (source: JsonObject) => {
     const definition = toDefinition(kind, {...source, type: source.type ?? live.type ?? null})

@@ -18,9 +18,8 @@ import {findUnusableQueues} from '../plan/unusable_queues.js'
 import type {Execution} from './revalidate.js'
 
 /**
- * Compares the definitions with the broker again after they were applied. Marks a change as failed if its object still
- * differs, or if its queue has other effective settings than the plan predicted. It also checks the replicas of new
- * quorum queues. A check is skipped if the broker cannot be read.
+ * Marks an applied change as failed if its object still differs, or if its queue has other effective settings than
+ * predicted, or unusable replicas. A check is skipped if the broker cannot be read.
  */
 export async function verifyChanges(execution: Execution, {replan}: Comparison): Promise<void> {
   const {client, changes, outcomes} = execution
@@ -35,9 +34,8 @@ export async function verifyChanges(execution: Execution, {replan}: Comparison):
 }
 
 /**
- * Marks a change as failed if its new quorum queue has no running replica or leader, or only warns if a node may be down. An
- * interrupted declaration can leave a queue in that state, and the broker still reports success when the queue is declared
- * again.
+ * An interrupted declaration can leave a quorum queue without a running replica or leader, and the broker still reports
+ * success when the queue is declared again.
  */
 async function verifyReplicas({client, changes, outcomes}: Execution, {unchangedQuorumQueues}: Plan): Promise<void> {
   const quorumKeys = new Set(unchangedQuorumQueues.map(({kind, item}) => itemKeyOf(kind, item)))
@@ -52,10 +50,7 @@ async function verifyReplicas({client, changes, outcomes}: Execution, {unchanged
   }
 }
 
-/**
- * Marks an applied change as failed if its queue does not have the effective settings that the plan predicted, for example
- * because someone has changed a policy since the plan was made.
- */
+/** A queue's effective settings differ from the predicted ones if, for example, someone has since changed a policy. */
 async function verifyBehaviour({client, changes, outcomes}: Execution): Promise<void> {
   const doneChanges = changes.filter(outcomes.isDone).filter(({effects}) => effects.expectedSettings)
   for (const [vhost, group] of groupBy(doneChanges, vhostNameOf)) {
@@ -78,20 +73,14 @@ function findUnexpectedSettings({queue, rules}: QueueState, expected: readonly E
   return differences.some(({length}) => length === 0) ? undefined : differences[0]
 }
 
-/**
- * Returns the client for the requests that follow a plan. It logs in with the new password if the plan has set one for
- * rmqctl's own user, and is otherwise the client of `execution`.
- */
+/** Returns the client for requests after a plan, which may have changed the password of rmqctl's own user. */
 export function withNewPassword({client, changes, outcomes, username}: Execution): HttpClient {
   const ownChange = changes.filter(outcomes.isDone).find(({kind, item}) => kind === user && item.name === username)
   const password = ownChange?.item.password
   return password === undefined ? client : client.withCredentials({username, password: String(password)})
 }
 
-/**
- * Replaces passwords and other secrets in the recorded error messages of failed changes with `****`. Entries of
- * `secrets` shorter than four characters are ignored.
- */
+/** Replaces secrets in the errors of failed changes with `****`, ignoring `secrets` of under four characters. */
 export function redactErrors({io, changes, outcomes}: Execution, secrets: ReadonlySet<string>): void {
   const redactor = io.requestRedactor
   const redactableSecrets = [...secrets].filter(({length}) => length > 3)

@@ -22,7 +22,6 @@ import {type Change, isPolicyKind, isRiskOf, vhostNameOf} from '../plan/plan.js'
 import {predictState} from '../plan/prediction.js'
 import {findPlanRisks, needsState, observeDeletedQueues} from '../plan/risks.js'
 
-/** The context for applying a plan: the client, the changes, their outcomes and the permitted message loss. */
 export interface Execution {
   client: HttpClient
   io: Io
@@ -31,7 +30,6 @@ export interface Execution {
   outcomes: Outcomes
   /** The proofs that quorum queues are empty, without which they are not deleted. `checkRisks` updates them. */
   idlePeriods: IdlePeriods
-  /** The user who applies the plan. */
   username: string
   isAdministrator: boolean
   /** Whether the command line allows a queue or an exchange to lose messages. */
@@ -44,10 +42,7 @@ export interface Execution {
 
 type Check = (execution: Execution, changes: readonly Change[]) => Promise<void>
 
-/**
- * Calls `check`, such as `checkObjects` or `checkRisks`, with those of `changes` that are still pending. `check` records
- * their outcomes itself; if it throws, all that remain pending are marked as failed.
- */
+/** Calls `check` with the pending `changes`. It records their outcomes itself; if it throws, the rest fail. */
 export async function revalidate(execution: Execution, changes: readonly Change[], check: Check): Promise<void> {
   const {outcomes} = execution
   const pending = changes.filter(outcomes.isPending)
@@ -59,9 +54,8 @@ export async function revalidate(execution: Execution, changes: readonly Change[
 }
 
 /**
- * Fetches objects again immediately before they are changed. A change is marked as failed if its object was modified
- * since the plan was made, or if it deletes a virtual host that has gained objects. A change that someone else has
- * already applied is marked as done. Creations of queues, exchanges and bindings are not checked.
+ * Fetches objects again just before they are changed. A change fails if its object was modified since the plan was
+ * made, or if it deletes a virtual host that has gained objects. One that someone else has applied is done.
  */
 export const checkObjects: Check = async ({client, outcomes}, changes) => {
   for (const [kind, group] of groupBy(changes.filter(mayOverwrite), (change) => change.kind)) {
@@ -81,10 +75,7 @@ export const checkObjects: Check = async ({client, outcomes}, changes) => {
   }
 }
 
-/**
- * Whether a change could overwrite or delete a concurrent change to its object. Creating a queue, an exchange or a
- * binding cannot, because the broker keeps an existing one.
- */
+/** Creating a queue, an exchange or a binding overwrites nothing, because the broker keeps an existing one. */
 const mayOverwrite = ({kind, action}: Change) => action !== 'create' || kind.update !== undefined
 
 function isAlreadyApplied({kind, action, item}: Change, liveItem: JsonObject | undefined): boolean {
@@ -93,10 +84,9 @@ function isAlreadyApplied({kind, action, item}: Change, liveItem: JsonObject | u
 }
 
 /**
- * Checks the pending changes of a plan for message loss against fresh broker state, just before `changes` are applied.
- * If `--allow-data-loss` does not cover a loss, the change to the queue or exchange at risk is marked as failed. If
- * there is no such change, as when a policy causes the loss, all policy changes, deletions and replacements among
- * `changes` in that virtual host are marked as failed.
+ * Checks the plan for risks against fresh state, just before `changes` are applied. A risk that `--allow-data-loss`
+ * does not cover fails the change to the object at risk. If there is none, as when a policy causes the risk, it fails
+ * all policy changes, deletions and replacements among `changes` in that virtual host.
  */
 export const checkRisks: Check = async (execution, changes) => {
   const {client} = execution
@@ -108,10 +98,7 @@ export const checkRisks: Check = async (execution, changes) => {
     await checkVhostRisks(execution, name, group, since)
 }
 
-/**
- * Checks whether the planned changes to shovels and federation upstreams risk a message loss that `--allow-data-loss`
- * does not cover. If so, marks every pending change to a runtime parameter in `changes` as failed.
- */
+/** Checks the planned changes to shovels and federation upstreams. */
 const checkLinkRisks: Check = async (execution, changes) => {
   const {client, outcomes, allowsLoss} = execution
   const parameterChanges = changes.filter(({kind}) => kind === parameter)
@@ -123,12 +110,7 @@ const checkLinkRisks: Check = async (execution, changes) => {
     outcomes.fail(change, describeNewRisk(change, refused))
 }
 
-/**
- * Reloads one virtual host, and fails the changes about to be applied (`due`) if they risk a message loss that the user has
- * not accepted with `--allow-data-loss`.
- *
- * @param since when `checkRisks` began to load the virtual hosts, as returned by `clock.now()`
- */
+/** @param due the changes that are about to be applied */
 async function checkVhostRisks(
   execution: Execution,
   name: string,
@@ -153,12 +135,6 @@ async function checkVhostRisks(
   }
 }
 
-/**
- * Whether a risk of message loss must stop the changes about to be applied (`due`).
- * - A risk from a deletion counts only if that deletion is in `due`. It stops them unless the plan showed a risk for
- *   the deletion and `--allow-data-loss` covers it.
- * - Any other risk stops them unless `--allow-data-loss` covers it.
- */
 function isRefused({allowsLoss}: Execution, risk: Risk, due: readonly Change[]): boolean {
   if (risk.cause !== 'deletion') return !allowsLoss(risk)
   // A deletion is checked when it is due, and loses messages only if the plan has said so.
@@ -166,10 +142,6 @@ function isRefused({allowsLoss}: Execution, risk: Risk, due: readonly Change[]):
   return owner !== undefined && !(owner.effects.hasRisk && allowsLoss(risk))
 }
 
-/**
- * For each risk of message loss, marks the change to the affected queue or exchange as failed. If there is no such change,
- * as when a policy causes the risk, it marks all `changes` as failed.
- */
 function failRiskyChanges(outcomes: Outcomes, changes: readonly Change[], risks: readonly Risk[]): void {
   for (const risk of risks) {
     const owners = changes.filter((change) => isRiskOf(change, risk))
@@ -177,23 +149,15 @@ function failRiskyChanges(outcomes: Outcomes, changes: readonly Change[], risks:
   }
 }
 
-/**
- * Whether the object of a change is a queue or a virtual host, and the change was shown to the user, in the plan, as
- * losing no messages.
- */
 const promisesNoLoss = ({kind, effects}: Change) => (kind === queue || kind === vhost) && !effects.hasRisk
 
 /**
- * Thrown instead of sending a write, if the command was interrupted or a check has just found a concurrent modification
- * or possible message loss. Do not record an outcome when catching it: the change is already marked as failed, or must
- * stay pending.
+ * Thrown instead of sending a write, after an interruption or a failed check. Do not record an outcome when catching
+ * it: the change is already marked as failed, or must stay pending.
  */
 export class ChangeWithheld extends Error {}
 
-/**
- * The changes that have passed the checks before a write. `objects` were checked for concurrent modification, and `risks`
- * for message loss. `checkedAt` is the `clock.now()` at which checking began.
- */
+/** The changes that have passed `checkObjects` and `checkRisks`, and the `clock.now()` at which checking began. */
 export interface CheckedChanges {
   objects: readonly Change[]
   risks: readonly Change[]
@@ -201,11 +165,9 @@ export interface CheckedChanges {
 }
 
 /**
- * Returns a function that creates an HTTP client for applying given changes. If a retry or a rate limit delays a write, the
- * client first checks again for concurrent modification and message loss.
- *
- * The client throws AlreadyApplied if someone else has made the changes. It throws ChangeWithheld if a change fails a
- * check, or if the command was interrupted before a change to a policy, or the removal of a queue, an exchange, a
+ * Returns a function that creates a client for applying given changes, which repeats their checks before a delayed
+ * write. The client throws AlreadyApplied if someone else has made the changes. It throws ChangeWithheld if a check
+ * fails, or if the command was interrupted before a change to a policy, or the removal of a queue, an exchange, a
  * binding or a virtual host.
  */
 export function guardChanges(execution: Execution, checked: CheckedChanges): (...changes: Change[]) => HttpClient {
@@ -219,18 +181,11 @@ export function guardChanges(execution: Execution, checked: CheckedChanges): (..
   }
 }
 
-/**
- * Creates the `Guard` callbacks that the HTTP client runs before a write. If a retry or a rate limit has delayed the write,
- * they check again for concurrent modification and message loss.
- */
 class RepeatedChecks {
   readonly #execution: Execution
   readonly #checkedAt: number
   readonly #overwritingChanges: ReadonlySet<Change>
-  /**
-   * For each change that can lose messages, the `Guard` that repeats `checkRisks` before a delayed write. The changes of one
-   * virtual host share a guard.
-   */
+  /** The changes of one virtual host share a guard. */
   readonly #riskGuards = new Map<Change, Guard>()
 
   constructor(execution: Execution, {objects, risks, checkedAt}: CheckedChanges) {
@@ -245,10 +200,6 @@ class RepeatedChecks {
     }
   }
 
-  /**
-   * Lists the `Guard` callbacks for the request that applies `changes`. If a retry or a rate limit delays the request, they
-   * check again for concurrent modification and message loss.
-   */
   listGuards(changes: readonly Change[]): Guard[] {
     const riskGuards = [...new Set(changes.flatMap((change) => this.#riskGuards.get(change) ?? []))]
     const overwriting = changes.filter((change) => this.#overwritingChanges.has(change))
@@ -258,11 +209,7 @@ class RepeatedChecks {
     return [...riskGuards, untilWritten(this.#createGuard(overwriting, checkObjects))]
   }
 
-  /**
-   * Creates a single `Guard` that checks again for both concurrent modification and message loss before a delayed
-   * write. With two guards, a delay during either check would make the other check outdated, so they would keep
-   * repeating.
-   */
+  /** With two guards, a delay during either check would make the other outdated, so they would keep repeating. */
   #createCombinedGuard(changes: readonly Change[], overwriting: readonly Change[]): Guard {
     const risky = changes.filter((change) => this.#riskGuards.has(change))
     return this.#createGuard(changes, async (execution) => {
@@ -276,24 +223,15 @@ class RepeatedChecks {
   }
 }
 
-/**
- * Checks that a write for `changes` should still be sent.
- *
- * @param hasWritten whether the client has already sent another write for these changes. Earlier attempts of this write
- *   do not count.
- * @throws AlreadyApplied if all the changes are marked as done, and `hasWritten` is false
- * @throws ChangeWithheld if a change has failed, or if the command was interrupted and a change concerns a policy or
- *   removes a queue, an exchange, a binding or a virtual host
- */
+/** @param hasWritten whether another write was sent for these changes, not counting attempts of this one */
 function assertPending({outcomes, signal}: Execution, changes: readonly Change[], hasWritten: boolean): void {
   if (!hasWritten && changes.every(outcomes.isDone)) throw new AlreadyApplied()
   if (changes.some(outcomes.hasFailed) || (signal.aborted && changes.some(needsState))) throw new ChangeWithheld()
 }
 
 /**
- * Finds the risks of message loss from the pending changes of a half-applied plan. It omits risks of future loss
- * (`when: 'later'`) that appear only because the plan is half applied. For example, a plan moves a length limit from a
- * policy to a queue argument. Once the policy is deleted, the argument looks like a new limit, but is not.
+ * Omits risks of future loss that appear only because the plan is half applied. For example, if a plan moves a length
+ * limit from a policy to an argument, the argument looks like a new limit once the policy is deleted.
  */
 function findRemainingRisks(state: VhostState, changes: readonly Change[], outcomes: Outcomes): Risk[] {
   const pending = changes.filter(outcomes.isPending)

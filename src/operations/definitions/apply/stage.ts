@@ -24,9 +24,8 @@ import {applyReplacements} from './replacements.js'
 import {ChangeWithheld, checkObjects, checkRisks, type Execution, guardChanges, revalidate} from './revalidate.js'
 
 /**
- * The bounds on the chunk size, in objects, into which changes are split for definitions imports. There is a minimum
- * because even a small import takes seconds on a large broker, and a maximum because brokers limit the size of a
- * request body.
+ * An import has a minimum number of objects because even a small one takes seconds on a large broker, and a maximum
+ * because brokers limit the size of a request body.
  */
 const minImportSize = 200
 const maxImportSize = 5000
@@ -34,10 +33,7 @@ const maxImportSize = 5000
 /** The intended duration of one definitions import, short enough to show progress and to stop the run between imports. */
 const targetImportDurationMs = 2000
 
-/**
- * Whether a change updates only the default queue type of a virtual host, and `allChanges` also replaces queues in that
- * virtual host. Such a change is applied together with the replacements, so that clients can keep declaring the queues.
- */
+/** Whether a change updates only the default queue type of a virtual host in which `allChanges` replaces queues. */
 export const isDefaultTypeSwitch = (
   {kind, action, item, differences}: Change,
   allChanges: readonly Change[],
@@ -47,18 +43,14 @@ export const isDefaultTypeSwitch = (
   differences.every(({path}) => path === 'default_queue_type') &&
   allChanges.some((other) => replacesQueue(other) && other.item.vhost === item.name)
 
-/**
- * Returns the HTTP client with which to apply `changes`. If a write is delayed, that client checks the changes again
- * for concurrent modification and message loss.
- */
+/** Returns a client that repeats the checks of `changes` before a delayed write. */
 type GetClient = (...changes: Change[]) => HttpClient
 
 /**
- * Applies a group of independent changes and records their outcomes. It first checks again for concurrent modification and
- * message loss. Large numbers of objects are written by definitions imports where the object type and the user's tags allow
- * it; any change still pending after that gets its own requests.
+ * Revalidates and applies a group of independent changes, and records their outcomes. Large numbers of objects are
+ * imported where their type and the user's tags allow it. Any change still pending then gets its own requests.
  *
- * @param checkedAt when the first check of these changes began, as returned by `clock.now()`
+ * @param checkedAt the `clock.now()` at which the first check of these changes began
  * @param changesToRevalidate the changes whose objects must still be as the plan found them
  */
 export async function applyStage(
@@ -93,15 +85,12 @@ export async function applyStage(
   await declareSkippedQueues(execution, imported.filter(isDone)).catch(ignoreError(ToolError))
 }
 
-/**
- * Whether `applyStage` checks a change for message loss before it starts writing. False for virtual hosts, which are
- * each checked right before their request, and for policies, which are all checked before the first policy is written.
- */
+/** Virtual hosts are each checked right before their request, and policies all before the first is written. */
 const hasRisksCheckedWithStage = ({kind}: Change) => kind !== vhost && !isPolicyKind(kind)
 
 /**
- * Before the current user is granted permissions in a virtual host, waits for any other rmqctl process that is still
- * creating it. That process removes the permissions that the broker gives the creator, and would remove the new ones too.
+ * Another rmqctl process that is still creating a virtual host removes the permissions that the broker gives the
+ * creator, and would remove the new ones too.
  */
 function waitBeforeOwnGrants({client, username}: Execution, changes: readonly Change[]): Promise<void> {
   const grantedVhosts = changes
@@ -111,9 +100,8 @@ function waitBeforeOwnGrants({client, username}: Execution, changes: readonly Ch
 }
 
 /**
- * Declares new quorum queues individually, to spread their leaders over the cluster. A definitions import would put all
- * leaders on the node that serves the request. If a declaration fails, as it does without permissions in the virtual host,
- * its change stays pending, and `applyStage` tries another way.
+ * An import would put the leaders of all new quorum queues on the serving node. If a declaration fails, as it does
+ * without permissions in the virtual host, its change stays pending.
  */
 async function createWithSpreadLeaders(
   {client, outcomes, signal}: Execution,
@@ -135,17 +123,12 @@ async function createWithSpreadLeaders(
   }
 }
 
-/**
- * Caches the current user's permissions for each `Execution`. They do not go stale, because a plan sets permissions before
- * `writeWithoutImport` first reads them.
- */
+/** The cached permissions do not go stale, because a plan sets permissions before they are first read. */
 const ownGrants = new WeakMap<Execution, Promise<permissions.Grant[] | undefined>>()
 
 /**
- * Applies `changes` with one request each, to avoid a definitions import, which makes the broker garbage-collect all
- * its processes. Does nothing if there are more than 20 changes, or if a binding among them needs an import. A change
- * that is not applied here, for example without permissions in its virtual host, stays pending, and `applyStage` then
- * imports it, unless the broker has rejected a queue.
+ * An import makes the broker garbage-collect all its processes, so a few changes get one request each. One that is not
+ * applied here stays pending for the import, unless the broker has rejected a queue.
  */
 async function writeWithoutImport(
   execution: Execution,
@@ -181,7 +164,7 @@ async function writeWithoutImport(
     .catch(ignoreError(ChangeWithheld))
 }
 
-/** Applies changes to objects of one type, such as queues, in definitions imports whose size adapts to the broker's speed. */
+/** The changes must be to objects of one type. The size of the imports adapts to the broker's speed. */
 async function importInChunks(execution: Execution, changes: readonly Change[], getClient: GetClient): Promise<void> {
   const {outcomes, signal} = execution
   const remaining = [...changes]
@@ -197,10 +180,7 @@ async function importInChunks(execution: Execution, changes: readonly Change[], 
   }
 }
 
-/**
- * Applies changes to objects of one type, such as queues, with a single definitions import. Changes that the broker rejects
- * stay pending, so that they are retried individually to obtain the reason.
- */
+/** Changes that the broker rejects stay pending, so that they are retried individually to obtain the reason. */
 async function importChanges(execution: Execution, changes: readonly Change[]): Promise<void> {
   const {client, outcomes} = execution
   const [{kind}] = changes as [Change, ...Change[]]
@@ -225,10 +205,7 @@ async function importChanges(execution: Execution, changes: readonly Change[]): 
   }
 }
 
-/**
- * Records the outcome of a failed definitions import: objects that the broker created before the error are marked as done.
- * All changes fail if the error is not a rejection of the data, or if the objects cannot be read back.
- */
+/** The broker may have created some objects before it rejected the import. */
 async function recordFailedImport(
   {client, outcomes}: Execution,
   changes: readonly Change[],
@@ -241,7 +218,6 @@ async function recordFailedImport(
   const keys = new Set(liveItems?.map((item) => itemKeyOf(kind, item)))
   const created = changes.filter(({action, item}) => action === 'create' && keys.has(itemKeyOf(kind, item)))
   for (const change of created) outcomes.complete(change)
-  // The broker has rejected the import only after these objects.
   if (created.length > 0) client.changes.effectiveCount++
 }
 
@@ -270,7 +246,6 @@ async function declareSkippedQueues({client, outcomes, signal}: Execution, impor
   await consumeConcurrently(skipped, declare, () => !signal.aborted)
 }
 
-/** Applies each change with its own requests, and stops after a transient error, such as an unreachable broker. */
 async function applyIndividually(execution: Execution, changes: Change[], getClient: GetClient): Promise<void> {
   const {outcomes, signal} = execution
   let isBrokerUnreachable = false
@@ -283,12 +258,7 @@ async function applyIndividually(execution: Execution, changes: Change[], getCli
   await consumeConcurrently(changes, applyOne, () => !isBrokerUnreachable && !signal.aborted)
 }
 
-/**
- * Applies one change and records its outcome.
- *
- * @returns false after a transient error, such as an unreachable broker or a timeout; otherwise true, even if the
- *   change failed
- */
+/** Returns false after a transient error, such as a timeout; otherwise true, even if the change failed. */
 async function tryChange(execution: Execution, change: Change): Promise<boolean> {
   const {outcomes} = execution
   outcomes.inFlight.add(change)

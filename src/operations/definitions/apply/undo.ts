@@ -33,10 +33,7 @@ export async function buildUndoDefinitions(client: HttpClient, changes: readonly
   }
 }
 
-/**
- * Fetches objects that the broker may delete together with `live`: the contents of a virtual host, the permissions of a
- * user, or the topic permissions for an exchange.
- */
+/** Fetches the objects that the broker may delete together with `live`. */
 async function fetchDependents(client: HttpClient, kind: Kind, live: JsonObject): Promise<DefinitionItem[]> {
   if (kind === vhost) return fetchVhostContents(client, String(live.name))
   if (kind === user) return fetchUserPermissions(client, String(live.name))
@@ -55,7 +52,6 @@ async function fetchUserPermissions(client: HttpClient, name: string): Promise<D
   ]
 }
 
-/** Returns the fields that identify an object under `rmqctl.absent`. For a parameter, they include the component. */
 function pickIdentityFields(kind: Kind, item: JsonObject): JsonObject {
   const definition = toDefinition(kind, item)
   const fields = [...kind.identity, 'component', 'name'].filter((field) => field in definition)
@@ -71,11 +67,7 @@ export const toExport = (version: string, items: readonly DefinitionItem[]): Jso
   ...groupByCategory(items.map(({kind, item}) => [kind.category, toDefinition(kind, item)])),
 })
 
-/**
- * Groups objects into the top-level lists of a definitions file.
- *
- * @param listedKinds the object types that get a list even if it is empty
- */
+/** Groups objects into the top-level lists of a definitions file. `listedKinds` get a list even if it is empty. */
 export function groupByCategory<T>(
   items: readonly (readonly [Category, T])[],
   listedKinds: readonly Kind[] = [],

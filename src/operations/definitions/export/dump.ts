@@ -16,10 +16,7 @@ import {escapeReferences, InterpolatedString, type Template} from './serialize.j
 
 export interface DumpResult {
   definitions: Template
-  /**
-   * The object types, such as users, that the current user cannot read. The dump has no list for them, so `--prune` skips
-   * them.
-   */
+  /** The object types that the current user cannot read. The dump has no list for them, so `--prune` skips them. */
   unreadable: Kind[]
   /** The names of the environment variables that the dump refers to in place of secrets in parameters. */
   variables: string[]
@@ -27,11 +24,10 @@ export interface DumpResult {
 
 /**
  * Reads the broker's definitions as a starting point for a definitions file: without built-in and temporary objects,
- * default values and the passwords of users, and with `${env:NAME}` references in place of other secrets. The top-level
- * list of a dumped object type, such as `queues`, is present even if it is empty.
+ * default values and the passwords of users, and with `${env:NAME}` references in place of other secrets. Every dumped
+ * object type has a list, even if it is empty.
  *
- * @param onlyVhost the only virtual host to dump. The dump then has no cluster-wide objects, such as users, and its
- *   objects have no `vhost` field.
+ * @param onlyVhost the only virtual host to dump, without cluster-wide objects or `vhost` fields
  * @throws VhostNotFound (65), and the errors of `listReadableKinds`
  */
 export async function dump(client: HttpClient, onlyVhost?: string): Promise<DumpResult> {
@@ -66,11 +62,7 @@ export async function dump(client: HttpClient, onlyVhost?: string): Promise<Dump
   }
 }
 
-/**
- * Whether an object belongs in a dump. Objects that RabbitMQ or a plugin creates do not, nor do temporary ones such as
- * auto-delete queues, or the bindings of omitted objects. However, a binding is not omitted merely because its exchange
- * is built in.
- */
+/** Whether an object belongs in a dump: it is not temporary, and neither RabbitMQ nor a plugin has created it. */
 function isUserDefined(kind: Kind, item: JsonObject, live: LiveState): boolean {
   if (kind.isBuiltIn?.(item) || kind.isLeftover?.(item)) return false
   if (kind === queue) return !queue.isExemptFromPrune?.(item)
@@ -86,11 +78,7 @@ function isUserDefined(kind: Kind, item: JsonObject, live: LiveState): boolean {
   return isEndUserDefined(exchange, source) && isEndUserDefined(type === 'queue' ? queue : exchange, destination)
 }
 
-/**
- * Converts a broker object to the form in which a user would write it, with `${env:NAME}` references in place of secrets.
- *
- * @param liveVhost the definition of the object's virtual host, if it is part of the dump
- */
+/** @param liveVhost the definition of the object's virtual host, if it is part of the dump */
 function toEditableItem(kind: Kind, item: JsonObject, references: ReferenceFactory, liveVhost?: JsonObject) {
   // `apply` leaves an omitted password unchanged. A parameter, however, can only be written as a whole.
   if (kind === user) return omitFields(item, ['password_hash', 'hashing_algorithm'])
@@ -107,9 +95,6 @@ function toEditableItem(kind: Kind, item: JsonObject, references: ReferenceFacto
     : definition
 }
 
-/**
- * Removes optional fields that are empty or have their default value, except `tags` and `limits`. Puts the name first.
- */
 function withoutDefaults(kind: Kind, item: Template): Template {
   // Omitted tags and limits are unmanaged, not empty.
   const keptFields = [...(kind.schema.required as string[]), 'tags', 'limits']
@@ -121,18 +106,12 @@ function withoutDefaults(kind: Kind, item: Template): Template {
 }
 
 /**
- * Creates the `${env:NAME}` references that replace secrets in a dump. Each variable name is unique to the object and field
- * of its secret, and is the same in every dump. Otherwise, a broker user could name a shovel so that it shares a variable
- * with someone else's, and receive that password when the dump is applied.
+ * Each variable name is unique to the object and field of its secret, and is the same in every dump. Otherwise, a user
+ * could name a shovel so that it shares a variable with someone else's, and receive that password.
  */
 class ReferenceFactory {
   readonly variables: string[] = []
 
-  /**
-   * Replaces the secrets in a definition, such as passwords in URIs, with `${env:NAME}` references.
-   *
-   * @param key the unique key of the object, as returned by `itemKeyOf`
-   */
   replaceSecrets(definition: JsonObject, key: string) {
     const delimiter = randomUUID()
     return mapScalars(definition, (value, path) => {
@@ -161,12 +140,7 @@ class ReferenceFactory {
     })
   }
 
-  /**
-   * Names an environment variable for a secret, adds it to `variables`, and returns its `${env:NAME}` reference.
-   *
-   * @param purpose the readable part of the name: `east_uri_password` gives `DEFINITIONS_EAST_URI_PASSWORD_…`
-   * @param position identifies the object and field of the secret. Its 64-bit hash is appended to make the name unique.
-   */
+  /** @param purpose the readable part of the name: `east_uri_password` gives `DEFINITIONS_EAST_URI_PASSWORD_…` */
   #create(purpose: string, position: string): string {
     const hash = createHash('sha256').update(position).digest('hex').slice(0, 16)
     const name = `DEFINITIONS_${purpose}_${hash}`.toUpperCase().replace(/[^A-Z0-9]+/g, '_')

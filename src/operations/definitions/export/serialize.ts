@@ -63,7 +63,6 @@ function toYamlNode(value: Json): Node {
   if (Array.isArray(value)) {
     const sequence = new YAMLSeq()
     sequence.items = value.map(toYamlNode)
-    // Short items and lists of scalars, such as tags, use flow style.
     for (const node of sequence.items as (Node & {flow?: boolean})[])
       if (node instanceof YAMLMap && String(node).length <= maxInlineItemLength) node.flow = true
     sequence.flow = !value.some(isObject)

@@ -6,9 +6,7 @@ import {createWithoutImport} from '../../state/topic_bindings.js'
 import {itemKeyOf, itemSchema, type Kind, listAcrossVhosts} from './kind.js'
 import {formatFieldValue, toMap} from './values.js'
 
-/**
- * Defines how `apply` validates, reads, creates and deletes bindings. A binding has no name: all of its fields identify it.
- */
+/** A binding has no name: all of its fields identify it. */
 export const binding: Kind = {
   name: 'binding',
   plural: 'bindings',

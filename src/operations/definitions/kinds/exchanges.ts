@@ -4,10 +4,7 @@ import {toMap} from './values.js'
 
 const exchangeFields = ['name', 'type', 'durable', 'auto_delete', 'internal', 'arguments']
 
-/**
- * Defines how `apply` validates, reads, creates and deletes exchanges. Exchanges are immutable. The broker may accept a
- * PUT with different arguments, but does not apply them.
- */
+/** Exchanges are immutable. The broker may accept a PUT with different arguments, but does not apply them. */
 export const exchange: FindableKind = {
   name: 'exchange',
   plural: 'exchanges',

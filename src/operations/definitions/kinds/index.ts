@@ -46,10 +46,7 @@ export const kinds: readonly Kind[] = [
   vhostLimits,
 ]
 
-/**
- * Returns the type of an object in a top-level list of a definitions file. For example, an entry of `parameters` may be an
- * operator policy.
- */
+/** Returns the type of an object in a definitions file. An entry of `parameters` may be an operator policy. */
 export const kindOf = (category: Category, item: JsonObject): Kind =>
   kinds.find((kind) => kind.category === category && (kind.includes?.(item) ?? true)) as Kind
 

@@ -25,9 +25,8 @@ export const categories = [
 export type Category = (typeof categories)[number]
 
 /**
- * Defines a type of broker object, such as queues: the fields that identify an object, its form in files and on the
- * broker, and the requests that change it. An `item` parameter is the JSON definition of one object, as `normalize`
- * returns it. `includes`, `findFieldConflict` and `normalize` itself take the definition before normalisation.
+ * A type of broker object, such as queues. An `item` parameter is one object as `normalize` returns it, except in
+ * `includes`, `findFieldConflict` and `normalize` itself.
  */
 export interface Kind {
   /** The singular name of the object type, as shown in a plan, such as `queue`. */
@@ -54,53 +53,31 @@ export interface Kind {
   findFieldConflict?: (item: JsonObject, isExported: boolean) => string | undefined
   /** Fields of which an object has at most one. An override file that sets one removes the others. */
   mutuallyExclusiveFields?: readonly string[]
-  /**
-   * Converts an object to a normal form, in which objects from files and from the broker can be compared. Top-level
-   * fields that the result omits are not compared.
-   */
+  /** Converts an object from a file or the broker to a comparable form. Omitted top-level fields are not compared. */
   normalize: (item: JsonObject) => JsonObject
-  /**
-   * Adapts an object from a file for comparison with its counterpart on the broker, for example by dropping a password that
-   * matches the stored hash.
-   */
+  /** Adapts `desired` for comparison with `live`, for example by dropping a password that matches the stored hash. */
   align?: (desired: JsonObject, live: JsonObject) => JsonObject
-  /**
-   * Fetches the objects of this type in `vhosts`, as `normalize` returns them. Cluster-wide types, such as users, ignore
-   * `vhosts`.
-   */
+  /** Fetches the normalised objects in `vhosts`. Cluster-wide types ignore `vhosts`. */
   list: (client: HttpClient, vhosts: readonly string[]) => Promise<JsonObject[]>
   /** Lists the objects of all virtual hosts with fewer requests than `list`. It is used only for administrators. */
   listAll?: Kind['list']
   /** Fetches one object by its identity fields; `undefined` if it does not exist. */
   find?: (client: HttpClient, item: JsonObject) => Promise<JsonObject | undefined>
-  /**
-   * Whether the object is built in, such as `amq.topic`, or temporary, such as a shovel that deletes itself. Files do
-   * not create, change or prune such objects.
-   */
+  /** Whether files ignore the object, as built in (`amq.topic`) or temporary (a shovel that deletes itself). */
   isBuiltIn?: (item: JsonObject) => boolean
-  /**
-   * Whether the object is a temporary policy that an interrupted `apply` left behind. An `apply` that compares such
-   * policies in its virtual host deletes it, even without `--prune`.
-   */
+  /** Whether the object is a temporary policy of an interrupted `apply`, which is deleted even without `--prune`. */
   isLeftover?: (item: JsonObject) => boolean
   /** Whether `--prune` keeps the object even though no file lists it. */
   isExemptFromPrune?: (item: JsonObject) => boolean
   /**
-   * Returns why the broker or rmqctl would reject the definition of an object, as a clause, or `undefined`. It is called
-   * during planning, before anything is written.
-   *
-   * @param live the existing object, if any
-   * @param version the RabbitMQ version, such as `4.0.5`
+   * Returns why the broker or rmqctl would reject an object, as a clause, or `undefined`. It is called during planning.
    */
   findBlocker?: (item: JsonObject, live: JsonObject | undefined, version: string) => string | undefined
   /** Lists the version-dependent RabbitMQ features needed to create or update an object. Default: `listItemFeatures`. */
   listFeatures?: (item: JsonObject, live: JsonObject | undefined) => FeatureName[]
   /** Converts a result of `normalize` to RabbitMQ's definitions format. By default, it is used unchanged. */
   toDefinition?: (item: JsonObject) => JsonObject
-  /**
-   * Whether `apply` may create and update objects of this type in bulk, through a definitions import. It does so only if
-   * the user is an administrator.
-   */
+  /** Whether an administrator's `apply` may create and update these objects in bulk, through an import. */
   isImportable?: true
   /** @param keepsGrant for a virtual host, whether its creator keeps the permissions that the API grants */
   create: (client: HttpClient, item: JsonObject, keepsGrant?: boolean) => Promise<unknown>
@@ -109,7 +86,6 @@ export interface Kind {
   remove: (client: HttpClient, item: JsonObject, isLossAllowed: boolean, idlePeriods: IdlePeriods) => Promise<unknown>
 }
 
-/** The definition of a broker object (`item`), with its type (`kind`), such as queue or policy. */
 export interface DefinitionItem {
   kind: Kind
   item: JsonObject
@@ -125,7 +101,6 @@ export const itemSchema = (required: readonly string[], properties: JsonObject):
   properties,
 })
 
-/** An object type, such as queue, whose objects can be fetched individually. */
 export type FindableKind = Kind & Required<Pick<Kind, 'find'>>
 
 /** Calls `list` for each virtual host, at most eight at a time, and concatenates the results. */
@@ -136,11 +111,7 @@ export async function listAcrossVhosts<T>(
   return (await mapConcurrently(vhosts, list)).flat()
 }
 
-/**
- * Fetches the broker's current versions of the given objects, one by one if there are few and `kind` has `find`.
- *
- * @returns the normalised objects, possibly with other objects of their virtual hosts
- */
+/** Fetches the normalised live versions of `items`, possibly with other objects of their virtual hosts. */
 export async function fetchItems(client: HttpClient, kind: Kind, items: readonly JsonObject[]): Promise<JsonObject[]> {
   if (items.length === 0) return []
   const {find} = kind
@@ -162,10 +133,7 @@ export const itemKeyOf = (kind: Kind, item: JsonObject): string =>
     return `${key}\0${typeof value === 'string' ? value : toCanonicalJson(value)}`
   }, kind.plural)
 
-/**
- * Returns the name that `--only` and `rmqctl.owns` match for an object. For a binding, that is its destination; for a
- * permission, its user; for virtual host limits, the virtual host.
- */
+/** Returns the name that `--only` and `rmqctl.owns` match for an object, such as the destination of a binding. */
 export const nameOf = (item: JsonObject): string => String(item.destination ?? item.name ?? item.user ?? item.vhost)
 
 /** Whether the value of a field is empty, or is the default in the object type's schema. */

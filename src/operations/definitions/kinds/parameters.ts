@@ -83,7 +83,7 @@ export async function findExportedParameters(client: HttpClient, vhost: string):
   return exported?.parameters && toLiveItems(exported.parameters.map((item) => ({...item, vhost})))
 }
 
-/** Whether a shovel deletes itself after some messages or seconds. Such a shovel is a one-off task, not desired state. */
+/** A shovel that deletes itself is a one-off task, not desired state. */
 const isSelfDeletingShovel = (shovel: Json | undefined) =>
   isObject(shovel) &&
   ['src-delete-after', 'delete-after', 'src-delete-after-duration'].some((key) => (shovel[key] ?? 'never') !== 'never')
@@ -92,7 +92,7 @@ function set(client: HttpClient, item: JsonObject): Promise<void> {
   return parameters.set(client, item as parameters.Parameter)
 }
 
-/** Replaces each list of a single URI in the value of a parameter with that URI, which is equivalent. */
+/** A list of a single URI is equivalent to that URI. */
 function unwrapSingleUris(value: Json): Json {
   if (!isObject(value)) return value
   return mapValues(value, (field, name) =>

@@ -12,13 +12,9 @@ import {toMap} from './values.js'
 const normalize = ({vhost, name, pattern, 'apply-to': applyTo = 'all', definition, priority = 0}: JsonObject) =>
   ({vhost, name, pattern, 'apply-to': applyTo, definition: toMap(definition), priority}) as JsonObject
 
-/**
- * The name prefix of the temporary policy copies with which `apply` keeps queues on their old settings while it changes
- * several policies.
- */
+/** The name prefix of the copies that keep queues on their old settings while `apply` changes several policies. */
 export const temporaryPolicyPrefix = 'rmqctl-stand-in-'
 
-/** Creates the functions to list, validate, set and delete either policies or operator policies. */
 function createPolicyOperations(kind: policies.PolicyKind) {
   const set = (client: HttpClient, {vhost, name, ...policy}: JsonObject) =>
     policies.set(client, kind, String(vhost), String(name), policy as Policy)
@@ -58,10 +54,7 @@ export const policy: Kind = {
   normalize,
 }
 
-/**
- * Defines how `apply` validates, reads and changes operator policies. Definitions files list them as parameters of the
- * component `operator_policy`.
- */
+/** Definitions files list operator policies as parameters of the component `operator_policy`. */
 export const operatorPolicy: Kind = {
   ...createPolicyOperations('operator-policies'),
   name: 'operator policy',

@@ -22,10 +22,7 @@ const isPluginQueue = (name: string): boolean =>
  */
 export const hasPluginType = (name: string): boolean => isPluginQueue(name) && !name.startsWith('stomp-')
 
-/**
- * Defines how `apply` validates, reads, creates and deletes queues. Queues are immutable, except through policies. A
- * definition without a type matches a queue of any type.
- */
+/** Queues are immutable, except through policies. A definition without a type matches a queue of any type. */
 export const queue: FindableKind = {
   name: 'queue',
   plural: 'queues',
@@ -74,10 +71,7 @@ export const queue: FindableKind = {
       exclusive: exclusive === true ? true : undefined,
     })
   },
-  /**
-   * Converts a queue to the definitions format. The type is also set as `x-queue-type`, because RabbitMQ's import ignores
-   * `type`.
-   */
+  /** The type is also set as `x-queue-type`, because RabbitMQ's import ignores `type`. */
   toDefinition: ({exclusive: _, type, arguments: args, ...item}) => ({
     ...item,
     ...(type !== undefined && {type}),
@@ -126,10 +120,7 @@ export const queue: FindableKind = {
   },
 }
 
-/**
- * Normalises a queue from the API for comparison with a definitions file. The type comes from the `type` field and not
- * from the argument `x-queue-type`, which RabbitMQ 3.6 stores but ignores.
- */
+/** Normalises a live queue. Its type comes from `type`, because RabbitMQ 3.6 stores but ignores `x-queue-type`. */
 export const toLiveItem = (liveQueue: QueueDefinition, vhost: string): JsonObject => ({
   ...queue.normalize({...liveQueue, vhost}),
   type: liveQueue.type,

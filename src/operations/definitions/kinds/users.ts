@@ -11,10 +11,7 @@ import {hashAlgorithms, matchesStoredHash} from '../../../model/password_hashes.
 import {itemSchema, type Kind} from './kind.js'
 import {toMap} from './values.js'
 
-/**
- * Defines how `apply` validates, reads and changes users. Fields that a file omits, such as the password, are left
- * unchanged.
- */
+/** The fields of a user that a file omits, such as the password, are left unchanged. */
 export const user: Kind = {
   name: 'user',
   plural: 'users',
@@ -90,10 +87,7 @@ export const user: Kind = {
 const toPasswordFields = ({password, password_hash, hashing_algorithm}: JsonObject) =>
   (password === undefined ? omitUndefined({password_hash, hashing_algorithm}) : {password}) as users.Password
 
-/**
- * Updates the fields of a user that differ. Limits are written first, because a new password or new tags may lock the
- * caller out.
- */
+/** Limits are written first, because a new password or new tags may lock the caller out. */
 async function update(client: HttpClient, item: JsonObject, live: JsonObject): Promise<void> {
   const name = String(item.name)
   const differs = (field: string) => item[field] !== undefined && !isSameJson(item[field], live[field])

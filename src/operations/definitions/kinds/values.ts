@@ -1,10 +1,7 @@
 import {compareBytes} from '../../../lib/byte_order.js'
 import {isObject, isSameJson, type Json, type JsonObject, type JsonWith, toCanonicalJson} from '../../../lib/json.js'
 
-/**
- * Converts `[["max-length", 3]]` to `{"max-length": 3}`, recursively: rabbitmqctl 3.x exports some maps as lists of
- * pairs. Other values are returned unchanged.
- */
+/** Converts `[["max-length", 3]]`, as rabbitmqctl 3.x exports some maps, to `{"max-length": 3}`, recursively. */
 export function fromPairs(value: Json): Json {
   if (!Array.isArray(value) || value.length === 0) return value
   const isPair = (item: Json): item is [string, Json] =>
@@ -12,10 +9,7 @@ export function fromPairs(value: Json): Json {
   return value.every(isPair) ? Object.fromEntries(value.map(([name, item]) => [name, fromPairs(item)])) : value
 }
 
-/**
- * Converts a value to a map, or to `{}` if it is not one. Some RabbitMQ versions serialise a map as a list of pairs, and an
- * empty map as an empty list.
- */
+/** Converts a value to a map, or to `{}`. Some RabbitMQ versions serialise a map as a list of pairs, or as `[]`. */
 export function toMap(value: Json | undefined): JsonObject {
   const map = fromPairs(value ?? {})
   return isObject(map) ? map : {}
@@ -29,9 +23,7 @@ export interface Difference {
   to?: Json
 }
 
-/**
- * Lists the fields of `live` that must change to match `desired`. Top-level fields that `desired` omits are ignored.
- */
+/** Lists the fields of `live` that must change to match `desired`, ignoring top-level fields that it omits. */
 export function listDifferences(desired: JsonObject, live: JsonObject): Difference[] {
   return Object.entries(desired).flatMap(([name, to]) => {
     const from = live[name]
@@ -41,7 +33,6 @@ export function listDifferences(desired: JsonObject, live: JsonObject): Differen
   })
 }
 
-/** Lists the differences within a nested map, such as `arguments`. A key that only `from` has counts as a removal. */
 function compareMaps(name: string, to: JsonObject, from: JsonObject): Difference[] {
   const keys = [...new Set([...Object.keys(from), ...Object.keys(to)])].sort(compareBytes)
   return keys

@@ -81,7 +81,6 @@ const toLiveItem = (liveVhost: vhosts.Vhost): JsonObject => ({
 export const fetchVhostItems = async (client: HttpClient, names: readonly string[]): Promise<JsonObject[]> =>
   (await listNamedVhosts(client, names, vhostFields)).map(toLiveItem)
 
-/** Whether the default queue type of a virtual host is `type`. If the broker reports none, it counts as `classic`. */
 const matchesDefaultType = (type: Json, {default_queue_type: liveType = 'classic'}: JsonObject) => type === liveType
 
 function pickChangedFields(item: JsonObject, live: JsonObject): JsonObject {

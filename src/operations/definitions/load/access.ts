@@ -1,7 +1,4 @@
-/**
- * Restricts which files and environment variables a definitions file can read. The file may be untrusted, as when CI
- * checks a pull request.
- */
+/** Restricts what a definitions file can read. The file may be untrusted, as when CI checks a pull request. */
 
 import {realpathSync, statSync} from 'node:fs'
 import {dirname, isAbsolute, relative, resolve, sep} from 'node:path'
@@ -14,10 +11,7 @@ import type {ReferenceGuard} from './interpolation.js'
 import {valueAt} from './secrets.js'
 
 export interface AccessOptions {
-  /**
-   * The environment variables that definitions may read (`--allow-env`), as names that may contain `*`. Default: all
-   * variables except those of rmqctl.
-   */
+  /** The variables that `--allow-env` allows, as names that may contain `*`. Default: all except those of rmqctl. */
   variables?: readonly string[] | undefined
   /** The additional directories from which definitions may read files (`--allow-dir`). */
   directories?: readonly string[] | undefined
@@ -27,10 +21,7 @@ export interface AccessOptions {
 const outsideReason =
   'is hidden or outside the given directories: pass its directory to --allow-dir, or its own path if its name starts with a dot'
 
-/**
- * The maximum total size of the values that `${env:…}` and `${file:…}` references expand to in one command. A short file
- * can repeat a reference often.
- */
+/** The limit on what all references of one command expand to, because a short file can repeat a reference often. */
 const maxReferencedMegabytes = 10
 
 /** Decides which files and environment variables the definitions files of one command may read. */
@@ -43,12 +34,11 @@ export class Access {
   readonly #options: AccessOptions
 
   /**
-   * Allows reading from the directories of `paths`, and from those of `--allow-dir`.
+   * Allows reading from the directories of `paths` on the command line, and from those of `--allow-dir`.
    *
-   * @param paths the definitions files and directories on the command line
    * @throws ToolError (65) if a symbolic link leads a path in the working directory to a target that is hidden, or
-   *   outside both that directory and those of `--allow-dir`. In CI, an untrusted pull request could replace a
-   *   definitions file with a link to a secret.
+   *   outside both that directory and those of `--allow-dir`. A pull request could replace a file with a link to a
+   *   secret.
    */
   constructor(paths: readonly string[], options: AccessOptions) {
     this.#options = options
@@ -69,10 +59,7 @@ export class Access {
     this.#referenceRoots = [...new Set([...unlinked.filter((path) => path !== dirname(path)), ...allowed])]
   }
 
-  /**
-   * Checks that a path is below one of `roots`, and is neither hidden nor a special file. It need not exist. Returns
-   * the problem, as a phrase such as `is not a regular file`, or `undefined`.
-   */
+  /** Returns why a path may not be read, such as `is not a regular file`, or `undefined`. The path need not exist. */
   checkPath(path: string, roots = this.#roots): string | undefined {
     const realPath = toRealPath(path)
     if (!roots.some((root) => isVisibleBelow(root, realPath))) return outsideReason
@@ -114,10 +101,7 @@ export class Access {
   }
 }
 
-/**
- * Resolves the symbolic links in the part of a path that exists, and appends the rest. It does not throw for a missing
- * file, because that would reveal which files exist outside the allowed directories.
- */
+/** A missing file causes no error, because that would reveal which files exist outside the allowed directories. */
 function toRealPath(path: string): string {
   const absolute = resolve(path)
   for (let parent = absolute; parent !== dirname(parent); parent = dirname(parent))
@@ -149,8 +133,8 @@ const isBelow = (root: string, path: string) =>
   !isAbsolute(relative(root, path)) && relative(root, path).split(sep)[0] !== '..'
 
 /**
- * Whether a path is below `root` and has no hidden part after `root`. A name that starts with two dots is not hidden,
- * because Kubernetes mounts the files of a ConfigMap or a Secret as links into a directory such as `..2026_01_01`.
+ * A name that starts with two dots is not hidden, because Kubernetes mounts the files of a ConfigMap or a Secret as
+ * links into a directory such as `..2026_01_01`.
  */
 const isVisibleBelow = (root: string, path: string) =>
   isBelow(root, path) && !/(?:^|[\\/])\.(?!\.)/.test(relative(root, path))

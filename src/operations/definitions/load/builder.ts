@@ -25,10 +25,6 @@ export class DesiredStateBuilder {
     notes: [],
     secrets: new Set(),
   }
-  /**
-   * The keys of the prunable collections (`scopes`) recorded so far, such as the queues of a virtual host, to avoid
-   * duplicates.
-   */
   readonly #scopeKeys = new Set<string>()
   readonly #options: Omit<LoadOptions, 'access'>
   readonly #log: LoadLog
@@ -40,10 +36,7 @@ export class DesiredStateBuilder {
     this.#settingsReader = new SettingsReader(options, log)
   }
 
-  /**
-   * Adds the objects of a definitions document to the desired state, and logs any problems. It also records where the
-   * document lets `--prune` delete unlisted objects, such as among the queues of one virtual host.
-   */
+  /** Adds the objects and scopes of a document to the desired state, and logs any problems. */
   async add(document: ResolvedDocument): Promise<void> {
     if (document.exportVersion !== undefined) this.#desired.version = document.exportVersion
     for (const {text} of document.references) this.#desired.secrets.add(text)
@@ -89,9 +82,8 @@ export class DesiredStateBuilder {
   }
 
   /**
-   * Records where `--prune` may delete objects of `category` even though the document defines none there. For example,
-   * `queues: []` allows pruning the queues of the virtual host named by `--vhost` or `rmqctl.vhost`. With
-   * `rmqctl.covers_vhosts`, any `queues` list allows it in every virtual host that the document lists.
+   * Records where `--prune` may delete objects of `category` although the document defines none there, as with
+   * `queues: []`, or any `queues` list with `rmqctl.covers_vhosts`.
    */
   async #addListScopes(document: ResolvedDocument, category: Category, settings: DocumentSettings): Promise<void> {
     const items = document.definitions[category] as JsonObject[] | undefined
@@ -108,10 +100,6 @@ export class DesiredStateBuilder {
     else await this.#noteIgnored(document, [category], ': an empty list needs rmqctl.vhost or --vhost')
   }
 
-  /**
-   * Records that a top-level list, such as `queues`, is complete for a virtual host or the cluster, so that it may be
-   * pruned.
-   */
   #addScope(category: Category, vhost: string | undefined, {owns, ownsPattern}: DocumentSettings): void {
     const isClusterWide = clusterWideCategories.includes(category)
     if (isClusterWide && this.#options.onlyVhost !== undefined) return
@@ -164,7 +152,7 @@ export class DesiredStateBuilder {
     await this.#log.addItemNote(desiredItem, `${describeItem(desiredItem)} has no effect: it is built in or temporary`)
   }
 
-  /** Logs a problem if two definitions of an object differ. Call it only if neither overrides the other. */
+  /** Call it only if neither definition overrides the other. */
   async #checkDuplicate(desiredItem: DesiredItem, existingItem: DesiredItem): Promise<void> {
     if (isSameJson(existingItem.item, desiredItem.item)) return
     const hint =
@@ -176,7 +164,7 @@ export class DesiredStateBuilder {
     await this.#log.addItemProblem(desiredItem, problem)
   }
 
-  /** Records that an object must be present or absent. An `--override` file can reverse what an earlier file said. */
+  /** An `--override` file can reverse whether an object must be present or absent. */
   #store(key: string, desiredItem: DesiredItem, presence: Entry['presence']): void {
     this.#desired[presence].set(key, desiredItem)
     const oppositeItems = presence === 'present' ? this.#desired.absent : this.#desired.present
@@ -190,10 +178,6 @@ export class DesiredStateBuilder {
     if (fields.length > 0) this.#desired.overrides.push({file: desiredItem.file, target: desiredItem, fields})
   }
 
-  /**
-   * If `onlyVhost` is set, checks that every object belongs to it, and that no shovel or federation upstream has an
-   * invalid URI or a local URI of another virtual host.
-   */
   async #checkConfinement(): Promise<void> {
     const {onlyVhost, isValidationOnly = false, filter = new ItemFilter()} = this.#options
     if (onlyVhost === undefined) return
@@ -202,7 +186,6 @@ export class DesiredStateBuilder {
       await this.#log.addItemProblem(desiredItem, problem)
   }
 
-  /** Checks that no object is both listed and marked as absent. */
   async #checkAbsentItems(): Promise<void> {
     for (const [key, absentItem] of this.#desired.absent) {
       const presentItem = this.#desired.present.get(key)
@@ -219,5 +202,4 @@ function listCoveredVhosts({definitions}: ResolvedDocument): string[] | undefine
   return ((definitions.vhosts ?? []) as JsonObject[]).map(({name}) => String(name))
 }
 
-/** Whether objects of this type must have names that match the file's `rmqctl.owns` pattern. */
 const mustBeOwned = ({category}: Kind) => ['queues', 'exchanges', 'bindings'].includes(category)

@@ -9,12 +9,10 @@ export const vhostOf = (kind: Kind, item: JsonObject) =>
   isInVhost(kind) ? item.vhost : kind.category === 'vhosts' ? item.name : undefined
 
 /**
- * Lists the objects in definitions files that `--vhost` forbids, each with an error message. An object is forbidden if
- * it does not belong to `vhost`, or is a shovel or federation upstream with an invalid URI or a local URI of another
- * virtual host.
+ * Lists the objects that `--vhost` forbids: those that do not belong to `vhost`, and shovels and federation upstreams
+ * with an invalid URI or a local URI of another virtual host.
  *
- * @param mayBeUnresolved selects the objects that will not be applied. Their URIs are not checked if they still have
- *   unresolved `${…}` references.
+ * @param mayBeUnresolved selects the objects that will not be applied, whose URIs may have unresolved references
  */
 export function listOverreaches(
   {present, absent}: DesiredState,

@@ -8,10 +8,7 @@ export interface DesiredItem extends DefinitionItem {
   isSecret: (field: string) => boolean
   /** Whether the object comes from a RabbitMQ definitions export, which may refer to objects that were not exported. */
   isExported: boolean
-  /**
-   * Whether the object comes from a RabbitMQ export and has an argument with the value `"undefined"`. Exports also write
-   * null that way, so the real value may be either the string or null.
-   */
+  /** Whether the object comes from an export and has the argument value `"undefined"`, which may stand for null. */
   isAmbiguous?: boolean
   /** Resolves the source location, such as `orders.yaml:12`. */
   where: () => Promise<string>
@@ -31,18 +28,12 @@ export interface DesiredItem extends DefinitionItem {
  */
 export type NamePredicate = (name: string) => boolean
 
-/**
- * A collection of objects, such as the queues of one virtual host, in which `--prune` deletes what the definitions files do
- * not list.
- */
+/** A collection, such as the queues of one virtual host, in which `--prune` deletes what the files do not list. */
 interface ManagedScope {
   category: Category
   /** The virtual host of the objects. Absent for users, virtual hosts and global parameters. */
   vhost?: string
-  /**
-   * Whether a name matches the file's `rmqctl.owns` pattern, so that its object may be pruned. Default: all names. If
-   * there is a pattern, this scope prunes no users, virtual hosts or global parameters.
-   */
+  /** Selects the names that may be pruned. If set, the scope prunes no users, virtual hosts or global parameters. */
   owns?: NamePredicate
 }
 
@@ -52,19 +43,14 @@ export interface DesiredState {
   cluster?: string
   /** The RabbitMQ version that an export comes from, such as `3.10.8`. */
   version?: string
-  /** The collections, such as the queues of one virtual host, in which `--prune` may delete unlisted objects. */
   scopes: ManagedScope[]
   /** All virtual hosts to compare, including those in which the files only mark objects as absent. */
   vhosts: Set<string>
   /** The objects that must exist, indexed by `itemKeyOf`. */
   present: Map<string, DesiredItem>
   absent: Map<string, DesiredItem>
-  /** The changes made by `--override` files. */
   overrides: Override[]
-  /**
-   * The objects in the definitions files that are built in, such as `amq.topic`, or temporary, such as a shovel that
-   * deletes itself. `apply` ignores them.
-   */
+  /** The built-in or temporary objects in the files, which `apply` ignores. */
   builtIn: DesiredItem[]
   /** Warnings, such as an unresolved reference when the files are only being validated. */
   notes: string[]

@@ -15,18 +15,11 @@ export interface DefinitionsDocument {
   /** The name of the file that contains the document, or `standard input`. */
   file: string
   value: JsonObject
-  /**
-   * Finds the line of the key or list entry at `path`. Returns `undefined` if the line is unknown, as for JSON that is
-   * very long or on a single line.
-   */
+  /** Finds the line at `path`; `undefined` if it is unknown, as for JSON that is very long or on a single line. */
   lineOf: (path: DocumentPath) => Promise<number | undefined>
 }
 
-/**
- * Creates the error (65) for a problem in a file.
- *
- * @param position the line and column, such as `12:5`
- */
+/** @param position the line and column, such as `12:5` */
 const fileError = (file: string, message: string, position?: string) =>
   new ToolError(`${file}${position === undefined ? '' : `:${position}`}: ${message}`, 'dataError')
 
@@ -71,7 +64,6 @@ async function listFiles(path: string, access: Access): Promise<string[]> {
   return files.sort()
 }
 
-/** Lists the paths of the definitions files and subdirectories in a directory, except hidden ones. */
 async function listDirectory(directory: string, access: Access): Promise<{entry: string; isFile: boolean}[]> {
   const names = await readdir(directory).catch(({code}: NodeJS.ErrnoException) => {
     throw fileError(directory, `the directory cannot be read (${code}).`)
@@ -127,10 +119,7 @@ async function parseJsonStrictly(file: string, text: string): Promise<unknown> {
 /** The longest JSON text, in characters, whose errors get line numbers. Finding a line takes three seconds per megabyte. */
 const maxSearchableLength = 300_000
 
-/**
- * Returns a function that finds the line of a value in JSON text. On first use, it parses the text with the YAML
- * parser, which accepts JSON and tracks positions.
- */
+/** Uses the YAML parser, which accepts JSON and tracks positions. */
 function createJsonLineFinder(text: string): DefinitionsDocument['lineOf'] {
   if (text.length > maxSearchableLength || !text.trim().includes('\n')) return async () => undefined
   let documents: Promise<DefinitionsDocument[]> | undefined
@@ -187,9 +176,8 @@ const maxAliasExpansion = 2_000_000
 const aliasProblem = 'an alias (*name) or a merge (<<) in the YAML is unresolved or expands too far.'
 
 /**
- * Returns the size of a YAML node, in nodes plus characters, as if its aliases were expanded. This detects a small file
- * that would exhaust memory. The YAML parser's `maxAliasCount` is not enough, because it misses aliases of empty
- * collections.
+ * Returns the size of a node with expanded aliases, in nodes plus characters, to detect a small file that would exhaust
+ * memory. The parser's `maxAliasCount` is not enough, because it misses aliases of empty collections.
  */
 function measureExpanded(yaml: typeof Yaml, node: unknown, anchors = new Map<string, {size: number}>()): number {
   if (yaml.isAlias(node)) return anchors.get(node.source)?.size ?? 0
@@ -202,11 +190,6 @@ function measureExpanded(yaml: typeof Yaml, node: unknown, anchors = new Map<str
   return measured.size
 }
 
-/**
- * Converts a parsed YAML document to JSON values.
- *
- * @throws ToolError (65) for an alias that has no anchor or expands excessively
- */
 function toPlainValue(file: string, document: {toJS: (options: {maxAliasCount: number}) => Json}): Json {
   try {
     return mapScalars(document.toJS({maxAliasCount: 1000}), narrowBigInt)
@@ -226,7 +209,7 @@ const floatTag = {
 const describeYamlError = (code: string) =>
   code === 'DUPLICATE_KEY' ? 'a key is duplicated.' : `invalid YAML (${code.toLowerCase().replaceAll('_', ' ')}).`
 
-/** Converts a bigint in the safe range to a number. YAML integers are parsed as bigints to preserve precision. */
+/** YAML integers are parsed as bigints to preserve precision. */
 const narrowBigInt = (value: Json) =>
   typeof value === 'bigint' && Number.isSafeInteger(Number(value)) ? Number(value) : value
 

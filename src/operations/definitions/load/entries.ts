@@ -84,18 +84,13 @@ export function applyOverride(baseItem: DesiredItem, desiredItem: DesiredItem, p
 }
 
 /**
- * Whether an object in a definitions file has a name that rmqctl reserves for its own objects. The name of a temporary
- * policy (`rmqctl-stand-in-…`) is allowed under `rmqctl.absent`, so that a file can delete one that an interrupted `apply`
- * left.
+ * Whether an object has a name that rmqctl reserves. That of a temporary policy is allowed under `rmqctl.absent`, so
+ * that a file can delete one that an interrupted `apply` left.
  */
 export const isReserved = ({kind, item}: DesiredItem, presence: Entry['presence']): boolean =>
   isInternalItem(item) || (presence === 'present' && kind.isLeftover?.(item) === true)
 
-/**
- * Returns an error message if an object of a definitions file has a missing field, conflicting fields or a name
- * reserved for rmqctl, and otherwise `undefined`. An export may have reserved names. Call it after `--override` files
- * have been merged into the object.
- */
+/** Describes a missing field, conflicting fields or a reserved name, if any. Call it after merging overrides. */
 export function findItemProblem(desiredItem: DesiredItem, presence: Entry['presence']): string | undefined {
   const {kind, raw, isExported} = desiredItem
   const missingField = presence === 'present' ? describeMissingField(desiredItem) : undefined
@@ -107,10 +102,6 @@ export function findItemProblem(desiredItem: DesiredItem, presence: Entry['prese
   return undefined
 }
 
-/**
- * Describes a required field that an object of an override file still lacks after merging; `undefined` if there is
- * none.
- */
 function describeMissingField({kind, item, raw, layer}: DesiredItem): string | undefined {
   const missingField = layer > 0 && (kind.schema.required as string[]).find((field) => !(field in raw))
   if (!missingField) return undefined

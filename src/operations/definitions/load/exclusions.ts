@@ -10,13 +10,11 @@ export const isNameField = (path: DocumentPath): boolean =>
   path.length === 3 && ['name', 'component', 'destination', 'user'].includes(String(path[2]))
 
 /**
- * Returns the type of the object that contains the field at `path`, if `--only` excludes that object. The field's
- * `${…}` references then need not be resolved.
+ * Returns the type of the object that contains `path` if `--only` excludes it, so that the field's references need not
+ * be resolved. Returns `undefined` for a field that identifies the object, which is always needed: `--prune` reads the
+ * destination of an excluded binding in order to keep that queue.
  *
- * Returns `undefined` if the object is included, or if the field identifies the object. Such a field is always needed:
- * for example, `--prune` reads the destination of an excluded binding in order to keep that queue.
- *
- * @param document the unvalidated definitions, with the `${…}` references in its name fields resolved
+ * @param document the unvalidated definitions, with the references in its name fields resolved
  */
 export function findExcludedKind(filter: ItemFilter, document: Json, path: DocumentPath): Kind | undefined {
   const category = categories.find((each) => each === path[0])

@@ -37,19 +37,13 @@ export const clusterWideCategories: readonly Category[] = ['users', 'vhosts', 'g
 export const getOwnSettings = (definitions: JsonObject): FileSettings =>
   (definitions.rmqctl as FileSettings | undefined) ?? {}
 
-/**
- * Resolves the `rmqctl` section of each definitions document, such as `rmqctl.vhost`. Documents must be read in order,
- * because they inherit these settings from earlier ones.
- */
+/** Resolves the `rmqctl` section of each document. Read them in order, because they inherit from earlier ones. */
 export class SettingsReader {
   /** The expected cluster name, from the last document read that sets `rmqctl.cluster`. */
   cluster: string | undefined
   /** The settings of the previous document, which also apply to the following documents of its file. */
   #previous: {file: string; settings: FileSettings} = {file: '', settings: {}}
-  /**
-   * The `rmqctl.vhost` and `rmqctl.owns` that `--override` files inherit, if the base files agree on them. Only
-   * documents with objects that omit their virtual host are considered.
-   */
+  /** The `rmqctl.vhost` and `rmqctl.owns` that `--override` files inherit, if the base files agree on them. */
   #commonSettings: FileSettings | undefined
   /** Maps each resolved value of `rmqctl.vhost` to its display form, which may be a `${env:…}` reference. */
   readonly #redactedVhosts = new Map<string | undefined, string | undefined>()
@@ -62,10 +56,7 @@ export class SettingsReader {
     this.#log = log
   }
 
-  /**
-   * Returns the default virtual host and the `rmqctl.owns` pattern of a document, and logs problems in its `rmqctl` section.
-   * Call it for each document in order.
-   */
+  /** Returns the settings of a document, and logs problems in its `rmqctl` section. */
   async read(document: ResolvedDocument): Promise<DocumentSettings> {
     const {definitions, redacted, isExport} = document
     const settings = this.#inherit(document)
@@ -83,7 +74,6 @@ export class SettingsReader {
     return {namedVhost, vhost, redactedVhost: this.#redactedVhosts.get(vhost) ?? vhost, ownsPattern, owns}
   }
 
-  /** Merges a document's own settings into the inherited ones, and remembers the result for later documents. */
   #inherit({file, definitions, layer}: ResolvedDocument): FileSettings {
     const fromOtherFiles = layer > 0 ? this.#commonSettings : {}
     const inherited = file === this.#previous.file ? this.#previous.settings : fromOtherFiles
@@ -119,10 +109,6 @@ export class SettingsReader {
   }
 }
 
-/**
- * Returns the `rmqctl.vhost` and `rmqctl.owns` of a document, or `{}` if either differs from `commonSettings`, the
- * result for the earlier documents. `--override` files inherit the final result.
- */
 const intersectSettings = ({vhost, owns}: FileSettings, commonSettings: FileSettings = {vhost, owns}): FileSettings =>
   vhost === commonSettings.vhost && owns?.name === commonSettings.owns?.name ? commonSettings : {}
 

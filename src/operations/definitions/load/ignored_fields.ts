@@ -6,10 +6,7 @@ import {type Category, categories, itemKeyOf, type Kind, toDefinition} from '../
 import {type DocumentPath, isEmptyValue, toMap} from '../kinds/values.js'
 import {provenanceFields} from './schema.js'
 
-/**
- * Finds the fields of a valid definitions document that `apply` ignores. A field that several objects of a list have is
- * reported only for the first.
- */
+/** Finds the fields of a valid document that `apply` ignores, each only for the first object of a list. */
 export function findIgnoredFields(document: JsonObject, isExport: boolean): DocumentPath[] {
   const knownFields = ['rmqctl', ...categories, ...(isExport ? provenanceFields : [])]
   const paths: DocumentPath[] = Object.entries(document).flatMap(([name, value]) =>
@@ -41,12 +38,7 @@ const findIgnoredInAbsentList = (absent: JsonObject, category: Category): Docume
     findIgnoredInItem(kindOf(category, item), item, true).map((path) => ['rmqctl', 'absent', category, index, ...path]),
   )
 
-/**
- * Finds the fields of an object in a definitions file that `apply` ignores. A field counts as ignored if changing its value
- * does not change the result of `Kind.normalize`.
- *
- * @param isAbsent whether the object is listed for deletion under `rmqctl.absent`, where only its identifying fields matter
- */
+/** A field counts as ignored if changing its value does not change the result of `Kind.normalize`. */
 function findIgnoredInItem(kind: Kind, item: JsonObject, isAbsent: boolean): DocumentPath[] {
   const otherValue = '\0'
   const evaluate = (fields: JsonObject) => (isAbsent ? itemKeyOf(kind, kind.normalize(fields)) : kind.normalize(fields))

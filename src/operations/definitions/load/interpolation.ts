@@ -27,19 +27,12 @@ export interface InterpolationResult {
   unresolved: UnresolvedReference[]
 }
 
-/**
- * Restricts what `${env:…}` and `${file:…}` references may read. Each check returns why a reference is forbidden, as a
- * phrase such as `is not a regular file`, or `undefined`.
- */
+/** Restricts what references may read. A check returns a phrase such as `is not a regular file`, or `undefined`. */
 export interface ReferenceGuard {
   checkVariable(name: string): string | undefined
   checkFile(file: string): string | undefined
   checkValue(value: string, path: DocumentPath, variable?: string): string | undefined
-  /**
-   * Adds the size of a referenced value to the running total; `file` is the definitions file to name in the error.
-   *
-   * @throws ToolError (65) if the total is too large
-   */
+  /** Counts the size of a referenced value. Throws a ToolError (65) that names `file` if the total is too large. */
   addBytes(count: number, file: string): void
 }
 

@@ -28,7 +28,7 @@ export class LoadLog {
     this.#problems.push(`${await where()}: ${message}.`)
   }
 
-  /** Throws a ToolError (65) if any problems were logged. It lists up to `maxShownProblems` of them, and counts the rest. */
+  /** Throws a ToolError (65) if any problems were logged. */
   assertNoProblems(): void {
     const {length} = this.#problems
     if (length === 0) return

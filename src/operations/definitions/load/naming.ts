@@ -1,5 +1,3 @@
-/** Formats the objects of definitions files and their source locations for messages. */
-
 import {isObject, type JsonObject} from '../../../lib/json.js'
 import {findClosestMatch} from '../../../lib/suggestion.js'
 import {kindOf} from '../kinds/index.js'
@@ -26,9 +24,7 @@ export const describeItem = ({kind, item, redactedItem = item}: DefinitionItem) 
 export const describeItemWithVhost = ({kind, item}: DefinitionItem) =>
   `${describeItem({kind, item})}${isInVhost(kind) && item.vhost !== '/' ? ` in vhost ${quote(String(item.vhost))}` : ''}`
 
-/**
- * Describes the field at a path, such as `queue "orders": durable`, and suggests a correction for a misspelled field.
- */
+/** Describes the field at a path, such as `queue "orders": durable`, with a hint if it is misspelt. */
 export function describeField(definitions: JsonObject, path: DocumentPath): string {
   const lastSegment = path.at(-1)
   const suggestedField =

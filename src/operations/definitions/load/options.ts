@@ -7,20 +7,13 @@ export interface LoadOptions {
   context: Pick<Context, 'io' | 'env'>
   /** The value of `--vhost`, which takes precedence over the virtual host of a file. */
   vhost?: string | undefined
-  /**
-   * Confines the definitions to one virtual host: it is an error if an object does not belong to it, or has a local URI
-   * of another virtual host, as a shovel may. `loadDesiredState` sets it to the value of `--vhost`. Default: no
-   * restriction.
-   */
+  /** The virtual host to which all objects and local URIs must belong. `loadDesiredState` sets it to `--vhost`. */
   onlyVhost?: string | undefined
   /** The virtual host to use if neither `--vhost` nor the definitions file names one. */
   defaultVhost: string
   /** Files that override fields of the objects in the other files. Later files take precedence. */
   overrides?: readonly string[] | undefined
-  /**
-   * Whether the files are only validated. A reference to a missing variable or file is then a warning instead of an
-   * error.
-   */
+  /** Whether the files are only validated, so that a reference to a missing variable or file is only a warning. */
   isValidationOnly?: boolean
   /** Selects the objects to compare (`--only`). The others may keep unresolved `${…}` references. Default: all. */
   filter?: ItemFilter

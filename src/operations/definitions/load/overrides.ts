@@ -1,5 +1,3 @@
-/** Merges `--override` files into the objects of earlier files. */
-
 import {groupBy} from '../../../lib/collections.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import type {DefinitionItem} from '../kinds/kind.js'
@@ -11,16 +9,11 @@ export interface Override {
   /** The override file. */
   file: string
   target: DefinitionItem
-  /**
-   * The changed fields, such as `definition.max-length`. The only entry is `absent` if the file marks the object as
-   * absent, or `no longer absent` if it reverses that.
-   */
+  /** The changed fields, such as `definition.max-length`, or else only `absent` or `no longer absent`. */
   fields: string[]
 }
 
-/**
- * Applies a JSON Merge Patch (RFC 7396): objects are merged, `null` removes a field, and any other value replaces it.
- */
+/** Applies a JSON Merge Patch (RFC 7396), in which `null` removes a field. */
 export function mergePatch(value: Json | undefined, patch: JsonObject): JsonObject {
   // Assigning `__proto__` to an object would add fields that the schema has not checked.
   const result = new Map(isObject(value) ? Object.entries(value) : [])

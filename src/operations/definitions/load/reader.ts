@@ -24,10 +24,8 @@ export async function loadDesiredState(paths: readonly string[], options: LoadOp
 }
 
 /**
- * Validates definitions that are already in memory, and converts them to a desired state, as `loadDesiredState` does for
- * files.
+ * Like `loadDesiredState`, for definitions in memory. Messages show `name` instead of a file name.
  *
- * @param name the name to show in messages instead of a file name
  * @throws ToolError (65) if the definitions are invalid
  */
 export function toDesiredState(

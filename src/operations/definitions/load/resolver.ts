@@ -21,10 +21,7 @@ import {
   selectSecretReferences,
 } from './secrets.js'
 
-/**
- * A definitions document that matches the schema and whose `${…}` references are resolved. The inherited field `value`
- * still has the contents with unresolved references.
- */
+/** A valid document with resolved references. The inherited `value` still has the unresolved ones. */
 export interface ResolvedDocument extends DefinitionsDocument {
   /** The contents of the document, with `${env:…}` and `${file:…}` references replaced by their values. */
   definitions: JsonObject
@@ -42,10 +39,7 @@ type Unresolved = InterpolationResult['unresolved']
 
 const credentialKinds = new Set<Kind | undefined>([user, parameter, globalParameter])
 
-/**
- * Resolves the `${env:…}` and `${file:…}` references in definitions documents, validates the results and registers their
- * secrets for redaction.
- */
+/** Resolves the references in documents, validates the results and registers their secrets for redaction. */
 export class DocumentResolver {
   readonly #options: Omit<LoadOptions, 'access'>
   readonly #filter: ItemFilter
@@ -100,10 +94,7 @@ export class DocumentResolver {
     return resolve((path) => credentialKinds.has(findExcludedKind(this.#filter, named, path)))
   }
 
-  /**
-   * Checks that no `${…}` reference puts a secret where rmqctl cannot redact it, such as in an object's name. If one does,
-   * it logs the problem and returns `false`.
-   */
+  /** Returns `false` if a reference puts a secret where rmqctl cannot redact it, such as in an object's name. */
   async #checkSecretPositions(
     document: DefinitionsDocument,
     references: readonly ResolvedReference[],
@@ -127,10 +118,7 @@ export class DocumentResolver {
     }
   }
 
-  /**
-   * Logs a problem for each `${env:…}` or `${file:…}` in a secret field of an export. Exports are not interpolated, so the
-   * literal text would become the password.
-   */
+  /** Exports are not interpolated, so the literal text of a reference in a secret field would become the password. */
   async #rejectReferences(document: DefinitionsDocument): Promise<void> {
     for (const {path, text} of findSecrets(document.value))
       if (/\$\{(?:env|file):/.test(text))
@@ -154,10 +142,6 @@ export class DocumentResolver {
   }
 }
 
-/**
- * Returns a copy of a definitions export with two quirks corrected: users from RabbitMQ 3.5 or earlier get MD5 as their
- * `hashing_algorithm`, and an exchange's `auto_delete: "undefined"` becomes `false`.
- */
 function normalizeExport(document: JsonObject): JsonObject {
   const hasMd5Hashes = supports(String(document.rabbit_version), 'md5Exports')
   return mapItems(document, {

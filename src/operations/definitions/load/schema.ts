@@ -30,7 +30,6 @@ const listSchema = (category: string) => ({
   items: kinds.find((kind) => kind.category === category)?.schema ?? {},
 })
 
-/** Returns the schema for an entry under `rmqctl.absent`, which requires only the fields that identify the object. */
 function identitySchema(category: string) {
   const categoryKinds = kinds.filter((kind) => kind.category === category)
   const {schema} = categoryKinds.at(-1) as Kind
@@ -132,12 +131,7 @@ export function findSchemaViolations(value: JsonObject, tolerance?: 'unknown' | 
   })
 }
 
-/**
- * Prepares a value for the validator, which accepts no bigints, by converting them to numbers. This does not affect
- * range checks.
- *
- * @param isPatch whether `null` removes a field instead of being a value
- */
+/** The validator accepts no bigints. Converting them to numbers does not affect range checks. */
 function toValidatorInput(value: Json, isPatch: boolean): Json {
   if (typeof value === 'bigint') return Number(value)
   if (Array.isArray(value)) return value.map((item) => toValidatorInput(item, isPatch))
@@ -191,7 +185,6 @@ interface Subschema {
   properties?: Record<string, Subschema>
 }
 
-/** Returns the subschema for the value at a path. */
 function schemaAt(path: DocumentPath): Subschema {
   const {definitions} = schema as {definitions: Record<string, Subschema>}
   let subschema = schema as Subschema

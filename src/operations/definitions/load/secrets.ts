@@ -10,11 +10,8 @@ import {type DocumentPath, mapScalars} from '../kinds/values.js'
 import type {ResolvedReference} from './interpolation.js'
 
 /**
- * Returns a predicate that tells whether a field of `item` came from a `${env:…}` or `${file:…}` reference. It takes
- * the field's dotted path after `Kind.normalize`, which may move values. To track them, this function replaces the
- * referenced values with markers and normalises the result.
- *
- * @param references the references in the object's definition (`item`), with their paths in the document
+ * Returns a predicate that tells whether a field of `item` came from one of its `references`. It takes the field's
+ * dotted path after `Kind.normalize`, which may move values.
  */
 export function createSecretPredicate(
   category: Category,
@@ -32,17 +29,12 @@ export function createSecretPredicate(
   }
 }
 
-/**
- * Words that do not count as secret merely because a `${…}` reference resolves to them: queue types, exchange types and user
- * tags. They appear throughout plans, so they are redacted only in a field such as `password`.
- */
+/** These words appear throughout plans, so they are redacted only in a field such as `password`. */
 const keywords = new Set([...queueTypes, ...exchangeTypes, ...userTags])
 
 /**
- * Selects the `${env:…}` and `${file:…}` references whose values are redacted: all strings, except very short ones,
- * `keywords` such as `quorum`, and parts of a file name.
- *
- * @param fileNames the file names, which are public: `staging` is not a secret if a file is named `staging.yaml`
+ * Selects the references whose values are redacted: all strings, except very short ones, `keywords`, and parts of
+ * `fileNames`, which are public.
  */
 export function selectSecretReferences(
   document: JsonObject,
@@ -55,10 +47,7 @@ export function selectSecretReferences(
   return replaced.filter(({path, text}) => typeof valueAt(document, path) === 'string' && !isPublic(text))
 }
 
-/**
- * Returns a copy of `document` with the text of `references`, such as `${env:PASSWORD}`, in place of their values. `written`
- * is the document as it was before references were resolved.
- */
+/** Returns a copy of `document` with `references` unresolved, as they are in `written`. */
 export function restoreReferences(document: JsonObject, written: JsonObject, references: readonly ResolvedReference[]) {
   if (references.length === 0) return document
   const paths = new Set(references.map(({path}) => JSON.stringify(path)))
@@ -67,26 +56,16 @@ export function restoreReferences(document: JsonObject, written: JsonObject, ref
   return mapScalars(document, restore) as JsonObject
 }
 
-/**
- * Whether the value at `path` in a definitions document may appear in rmqctl's errors and warnings. For example, names,
- * types and the fields of the `rmqctl` section may.
- */
 function isQuotedInMessages(path: DocumentPath): boolean {
   const field = String(path.at(-1))
   if (path[0] === 'rmqctl' || /(?:-exchange|-routing-key|queue[-_]type)$/.test(field) || isInPair(path)) return true
   return path.length === 3 && /^(?:name|vhost|source|destination|user|exchange|component|type)$/.test(field)
 }
 
-/**
- * Whether `path` ends in two array indexes, and so may point to the key or the value of a pair. A definitions file can
- * write a map as a list of pairs, such as `[["max-length", 3]]`.
- */
+/** A definitions file can write a map as a list of pairs, such as `[["max-length", 3]]`. */
 const isInPair = (path: DocumentPath) => path.slice(-2).every((segment) => typeof segment === 'number')
 
-/**
- * Returns a problem if a `${…}` reference is the key of a pair, or puts a likely secret in a field that messages may
- * quote, such as a name. A likely secret comes from a file, or from a variable that `secretVariablePattern` matches.
- */
+/** Returns a problem if a reference is the key of a pair, or puts a likely secret where messages may quote it. */
 export function describeMisplacedReference({path, reference}: ResolvedReference): string | undefined {
   if (isInPair(path) && path.at(-1) === 0) return `${reference} cannot be used as a key`
   const mayBeSecret = reference.startsWith('${file:') || secretVariablePattern.test(reference)
@@ -95,9 +74,8 @@ export function describeMisplacedReference({path, reference}: ResolvedReference)
 }
 
 /**
- * Matches a reference to a variable that probably holds a secret: `${env:DB_PASSWORD}`, for example, or a variable that
- * `dump` has generated, whose name ends in a hash. Such references are forbidden in object names. Otherwise, an
- * untrusted file could name a queue after the secret, and probe it with policy patterns.
+ * Matches a variable that probably holds a secret, including one from `dump`, whose name ends in a hash. If object
+ * names allowed it, an untrusted file could name a queue after the secret, and probe it with policy patterns.
  */
 const secretVariablePattern = /(?:password|secret|token|(?:private|api|access)_key|_[\da-f]{16})\}$/i
 
@@ -149,19 +127,12 @@ export function findSecrets(document: JsonObject): {path: DocumentPath; text: st
 export const mayContainSecrets = (category: Category): boolean =>
   category === 'users' || category === 'parameters' || category === 'global_parameters'
 
-/**
- * Returns the name by which to judge whether the value at a path is secret: the last key of the path, such as `password`.
- * If that key is `value`, as in a runtime parameter, it returns the parameter's name instead.
- */
 function findFieldName(document: JsonObject, path: DocumentPath): string {
   const field = String(path.findLast((segment) => typeof segment === 'string'))
   return field === 'value' ? String((valueAt(document, path.slice(0, 2)) as JsonObject).name) : field
 }
 
-/**
- * A marker that `createSecretPredicate` puts in place of secret values, to see in which fields they end up after
- * `Kind.normalize`. It is a Unicode noncharacter, so real values do not contain it.
- */
+/** A marker that tracks secret values through `Kind.normalize`. Real values lack this Unicode noncharacter. */
 const sentinel = '\ufffe'
 
 /** Returns the value at a path. Every parent along the path must exist. */

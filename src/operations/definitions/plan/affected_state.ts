@@ -16,15 +16,10 @@ import {predictState} from './prediction.js'
 import {loadPlanState, removesObject} from './risks.js'
 
 /**
- * Loads the state of a virtual host that is needed to check `changes` for message loss. Counting messages is slow, so
- * there are two shortcuts if no change removes an object:
+ * Loads the state that is needed to check `changes` for risks. Counting messages is slow, so unless a change removes an
+ * object, it first lists without counts (`GET /api/queues/{vhost}`, `GET /api/exchanges/{vhost}`).
  *
- * - It first lists queues and exchanges without counts (`GET /api/queues/{vhost}`, `GET /api/exchanges/{vhost}`), and
- *   stops if no changed policy matches any.
- * - If only policies change and there are more than 20 queues, it tries to count only the affected queues; see
- *   `loadWithFewCounts`.
- *
- * @returns `undefined` if `removesObject` holds for no change, and no changed policy matches a queue or an exchange
+ * @returns `undefined` if no change removes an object, and no changed policy matches a queue or an exchange
  */
 export async function loadAffectedState(
   client: HttpClient,
@@ -58,13 +53,7 @@ export function selectMatching(policies: readonly JsonObject[], objects: readonl
   return objects.map(({name}) => name).filter((name) => patterns.some((_, index) => match(name)(index) !== false))
 }
 
-/**
- * Loads a virtual host without counting the messages of every queue. It counts only the queues that a changed policy
- * matches (`matching`), and those linked to them by dead-lettering.
- *
- * @returns `undefined` if there are too many queues to count one by one, or one reports no count. The caller must then list
- *   all queues with their counts.
- */
+/** Counts only the `matching` queues and those linked by dead-lettering; `undefined` if all must be counted. */
 async function loadWithFewCounts(
   client: HttpClient,
   vhost: string,
@@ -85,25 +74,14 @@ async function loadWithFewCounts(
   return state.withFacts({queues: records})
 }
 
-/**
- * Fetches the message counts of a few queues one by one.
- *
- * @returns `undefined` if a full listing is needed: there are many queues, or a queue is gone, is unavailable or
- *   reports no count
- */
+/** Fetches the counts of a few queues one by one; `undefined` if a full listing is needed. */
 async function fetchCounts(client: HttpClient, vhost: string, names: readonly string[]): Promise<Queue[] | undefined> {
   if (names.length > maxNamedObjects) return undefined
   const counted = await listNamed(client, vhost, ['name', 'messages'], names).catch(ignoreError(InvalidName))
   return counted?.length === names.length && counted.every(isAvailable) ? counted : undefined
 }
 
-/**
- * Lists the other queues that are linked to the queues in `names` by dead-lettering. It first follows dead-letter
- * routes backwards from `names`, and then forwards from `names` and every queue found. A result of more than 20 queues
- * may be incomplete.
- *
- * @param states the virtual host before and after a change; the routes of both are followed
- */
+/** Lists the other queues that dead-lettering links to `names`. A result of more than 20 may be incomplete. */
 function listRelatedQueues(states: readonly VhostState[], names: readonly string[]): string[] {
   const routes = states.flatMap(groupByDeadLetterRoute)
   const maxCount = names.length + maxNamedObjects
@@ -112,10 +90,7 @@ function listRelatedQueues(states: readonly VhostState[], names: readonly string
   return followRoutes(routes, withUpstream, maxCount).slice(names.length)
 }
 
-/**
- * Returns `names`, followed by all queues that their dead letters may reach, directly or indirectly. Once it has more than
- * `maxCount` queues, it returns the incomplete list.
- */
+/** Returns `names`, then the queues that their dead letters may reach. Beyond `maxCount`, the list is incomplete. */
 function followRoutes(routes: readonly SharedRoute[], names: readonly string[], maxCount: number): string[] {
   const reached = new Set(names)
   for (const name of reached) {
@@ -126,10 +101,7 @@ function followRoutes(routes: readonly SharedRoute[], names: readonly string[], 
   return [...reached]
 }
 
-/**
- * Queues with the same dead-letter exchange and routing key (`sources`), and the queues that may get their dead
- * letters.
- */
+/** Queues with the same dead-letter exchange and routing key, and the queues that may get their dead letters. */
 interface SharedRoute {
   sources: Set<string>
   targets: Set<string>

@@ -46,7 +46,6 @@ import {findUnusableQueues} from './unusable_queues.js'
 interface ComparisonOptions extends PruneOptions, AnalysisOptions {
   /** Selects the objects to compare (`--only`). Default: all. */
   filter?: ItemFilter
-  /** Whether to exclude a change from the plan. */
   isExcluded?: (change: Change) => boolean
   /** The queues and exchanges whose interrupted replacements the plan should finish. Default: those of the desired state. */
   selection?: RunSelection
@@ -57,10 +56,7 @@ interface ComparisonOptions extends PruneOptions, AnalysisOptions {
 export interface MigratedQueue {
   effects: Effects
   risks: Risk[]
-  /**
-   * The effects on queues that clients declare after the migration, if the virtual host has another default queue type on
-   * the destination cluster than on the source.
-   */
+  /** The effects on queues that clients declare later, if the default queue type differs between the clusters. */
   vhostBehaviour: BehaviourChange[]
 }
 
@@ -131,10 +127,7 @@ export async function compareWithBroker(
   return {cluster, plan, secrets: desired.secrets, notes, replan, excludedChanges: draft.changes.filter(isExcluded)}
 }
 
-/**
- * Marks the new virtual hosts in which the current user keeps the permissions that the API grants their creator. If the files
- * define or remove that user's permissions there, they decide instead.
- */
+/** Marks the new virtual hosts in which the current user keeps the creator's permissions, unless the files decide. */
 async function withCreatorGrants(client: HttpClient, listedItems: readonly DefinitionItem[], changes: Change[]) {
   const caller = await session.whoami(client)
   const ownEntries = listedItems.filter(({kind, item}) => kind === permission && item.user === caller.name)
@@ -149,9 +142,7 @@ async function withCreatorGrants(client: HttpClient, listedItems: readonly Defin
 }
 
 /**
- * Adds warnings to a migration plan for each virtual host whose default queue type differs between the two clusters.
- * They are attached to one change only, so that they are printed once: the change of the virtual host itself if the
- * plan has one, or else the first change of a queue in it.
+ * Adds the `vhostBehaviour` of each virtual host to its first change only, so that it is printed once.
  *
  * @param migrated for each entry of `changes`, the analysis of the queue that it migrates, if any
  */
@@ -169,10 +160,7 @@ function withVhostBehaviour(changes: readonly Change[], migrated: readonly (Migr
   })
 }
 
-/**
- * Removes `secrets`, the values of `${env:…}` and `${file:…}` references, from the risks and behaviour changes of a plan.
- * If the old or the new value of a setting is secret, both are hidden, because both may have come from the same reference.
- */
+/** If the old or the new value of a setting is secret, both are hidden: they may come from the same reference. */
 function withoutSecrets(plan: Plan, secrets: ReadonlySet<string>): Plan {
   const encodedSecrets = [...secrets].flatMap((secret) => [...listEncodings(secret)])
   const isSecret = (value: unknown) =>
@@ -200,11 +188,7 @@ const describeIgnoredArguments = ({changes}: Plan, version: string): string[] =>
 const selectListedItems = ({present, absent}: DesiredState, filter: ItemFilter): DefinitionItem[] =>
   [...present.values(), ...absent.values()].filter(({kind, item}) => filter.matches(kind, item))
 
-/**
- * Reads the broker's objects and plans the changes, without analysing side effects or message loss. Normally it fetches the
- * objects of the definitions files one by one. It lists all objects of a type instead when pruning, if the files have more
- * than 20 of them, or if the type has no `Kind.find`.
- */
+/** Reads the broker's objects and plans the changes, without analysing side effects or risks. */
 async function fetchPlan(
   client: HttpClient,
   desired: DesiredState,
@@ -262,13 +246,8 @@ function withLiveNulls(desired: DesiredState, live: LiveState): DesiredState {
 }
 
 /**
- * Finds the shovels that use a queue that the plan replaces. They must be deleted for the duration of the replacement. If
- * the definitions files do not list such a shovel, the replacement is refused, because nothing could recreate the shovel
- * after an interruption.
- *
- * @param listedItems the objects that the files list, even if they need no change
- * @returns the changes with their shovels, the risks of stopping them, and notes about AMQP 1.0 clients and about
- *   shovels that may reach a replaced queue over the network, which are not stopped
+ * Finds the shovels that use a replaced queue, which must be deleted during the replacement. It is refused if the files
+ * do not list such a shovel, because nothing could recreate the shovel after an interruption.
  */
 async function analyseShovels(
   client: HttpClient,

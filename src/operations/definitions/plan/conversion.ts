@@ -105,10 +105,7 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
 
 interface VhostInfo extends ClientFacts {
   state: VhostState
-  /**
-   * The stored progress (journals) of interrupted replacements that include a selected queue. A journal may be forged, so
-   * it must be verified or confirmed before use.
-   */
+  /** The journals that include a selected queue. One may be forged, so it must be verified or confirmed before use. */
   unfinished: readonly Journal[]
 }
 
@@ -180,10 +177,7 @@ function listObsoletePolicies(state: VhostState, transitions: readonly QueueTran
   return [...new Set(transitions.flatMap(({before}) => listApplied(before)))].filter(({name}) => !used.has(name))
 }
 
-/**
- * Lists the queues of a virtual host, and those that an interrupted conversion or replacement has deleted but not declared
- * again.
- */
+/** Includes the queues that an interrupted replacement has deleted but not declared again. */
 function listQueues({state, unfinished}: VhostInfo): JsonObject[] {
   const queuesByName = new Map(state.queues.map((each) => [each.name, toLiveItem(each, state.facts.vhost)]))
   for (const item of unfinished.flatMap(({items}) => items))
@@ -192,11 +186,6 @@ function listQueues({state, unfinished}: VhostInfo): JsonObject[] {
   return [...queuesByName.values()]
 }
 
-/**
- * Returns a predicate for the queues that the command line selects for conversion.
- *
- * @throws ToolError (65) if a named queue does not exist or cannot be converted
- */
 function createQueueSelector(liveQueues: JsonObject[], vhostName: string, {names, selection}: ConversionOptions) {
   for (const name of names) {
     const liveQueue = liveQueues.find((item) => item.name === name)
@@ -210,9 +199,8 @@ function createQueueSelector(liveQueues: JsonObject[], vhostName: string, {names
 }
 
 /**
- * Returns why a queue cannot be a quorum queue, as a phrase that completes "it is …", or `undefined` if it can. A
- * client that declares an exclusive, auto-delete or non-durable queue gets a classic queue, regardless of the default
- * queue type.
+ * Returns why a queue cannot be a quorum queue, as a phrase that completes "it is …", or `undefined`. A client that
+ * declares an exclusive, auto-delete or non-durable queue gets a classic queue, whatever the default type.
  */
 export function findConversionBlocker({name, durable, auto_delete, exclusive}: JsonObject): string | undefined {
   if (exclusive === true) return 'exclusive'
@@ -231,10 +219,7 @@ const describeUnconvertibleQueues = (unconvertibleQueues: readonly JsonObject[])
 const formatQueueNames = (items: readonly JsonObject[]): string =>
   formatList(items.map(({name}) => quote(String(name))).sort(), 5)
 
-/**
- * Converts the definition of a classic queue to that of a quorum queue, dropping the arguments that only classic queues
- * support.
- */
+/** Converts a classic queue's definition to a quorum queue's, without the arguments of classic queues only. */
 export function toQuorumQueue(item: JsonObject): JsonObject {
   return {...item, type: 'quorum', arguments: omitFields(item.arguments as JsonObject, classicArguments)}
 }

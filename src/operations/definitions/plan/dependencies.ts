@@ -12,7 +12,6 @@ import type {DesiredItem, DesiredState} from '../load/desired_state.js'
 import {describeItem} from '../load/naming.js'
 import type {LiveState} from './live_state.js'
 
-/** Whether an object is a built-in exchange, is defined in the files, or is on the broker and not marked as absent. */
 function willExist({kind, item}: DefinitionItem, desired: DesiredState, live?: LiveState): boolean {
   // Every virtual host has the built-in exchanges. A queue with such a name, however, lives only as long as its client.
   if (kind === exchange && exchange.isBuiltIn?.(item)) return true
@@ -50,10 +49,7 @@ export const listRestrictedExchanges = (kind: Kind, item: JsonObject): Definitio
     ? [{kind: exchange, item: {vhost: item.vhost ?? '', name: item.exchange ?? ''}}]
     : []
 
-/**
- * Lists the objects that must exist before `item` can be created, such as the virtual host, source and destination of a
- * binding. Each result has only the fields that identify it.
- */
+/** Lists the objects that must exist before `item` can be created, with only their identifying fields. */
 export function listDependencies(kind: Kind, item: JsonObject): DefinitionItem[] {
   if (!isInVhost(kind)) return []
   const inVhost = (name: Json | undefined) => ({vhost: item.vhost ?? '', name: name ?? ''})
@@ -66,10 +62,7 @@ export function listDependencies(kind: Kind, item: JsonObject): DefinitionItem[]
   return dependencies
 }
 
-/**
- * Creates the error (65) for objects that depend on one that is missing or under `rmqctl.absent`, such as a binding without
- * its queue.
- */
+/** Creates the error (65) for objects that depend on one that is missing or under `rmqctl.absent`. */
 export async function createMissingDependencyError(
   pairs: readonly {each: DesiredItem; missing: DefinitionItem}[],
   desired: DesiredState,
@@ -83,9 +76,8 @@ export async function createMissingDependencyError(
 }
 
 /**
- * Returns up to 20 warnings, one for each object that the definitions files refer to but do not define, such as a
- * misspelt dead-letter exchange, which would silently drop dead letters. Only the collections in `desired.scopes`, such
- * as the exchanges of one virtual host, are checked.
+ * Returns up to 20 warnings about objects in `desired.scopes` that the files refer to but do not define, such as a
+ * misspelt dead-letter exchange, which would silently drop dead letters.
  */
 export function describeMissingDependencies(desired: DesiredState): Promise<string[]> {
   const isExpected = ({kind, item}: DefinitionItem) =>
@@ -100,10 +92,6 @@ export function describeMissingDependencies(desired: DesiredState): Promise<stri
   return formatMissingDependencies(pairs, () => ', which is not in the files')
 }
 
-/**
- * Lists the dead letter and alternate exchanges that are named in the arguments of a queue or an exchange, or in the
- * definition of a policy.
- */
 const listReferencedExchanges = ({vhost: name, arguments: args, definition}: JsonObject): DefinitionItem[] =>
   Object.entries({...toMap(args), ...toMap(definition)}).flatMap(([setting, value]) =>
     /^(?:x-)?(?:dead-letter|alternate)-exchange$/.test(setting)
@@ -111,10 +99,6 @@ const listReferencedExchanges = ({vhost: name, arguments: args, definition}: Jso
       : [],
   )
 
-/**
- * Formats up to 20 lines, one per object that the definitions files need but that is missing. Each line names the first
- * object that depends on the missing one, and says how many others do.
- */
 function formatMissingDependencies(
   pairs: readonly {each: DesiredItem; missing: DefinitionItem}[],
   formatSuffix: (missing: DefinitionItem) => string,

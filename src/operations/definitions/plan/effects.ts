@@ -64,10 +64,7 @@ interface Analysis extends Pick<Plan, 'changes' | 'risks'> {
 }
 
 interface QueueUsers {
-  /**
-   * The users whose clients may consume from or poll the queue being replaced, or publish or dead-letter to it
-   * through the default exchange.
-   */
+  /** The users whose clients may use the replaced queue, also by dead-lettering through the default exchange. */
   users: string[]
   /** The users whose clients consume from the queue or may poll it. */
   receivers: string[]
@@ -75,10 +72,7 @@ interface QueueUsers {
   subscription?: string | undefined
 }
 
-/**
- * The objects and clients of a virtual host that a command, such as `convert_queues`, has already read. Planning reuses
- * them.
- */
+/** What a command such as `convert_queues` has already read of a virtual host, for planning to reuse. */
 export interface LoadedVhost {
   state: VhostState
   clients: ClientFacts
@@ -87,19 +81,13 @@ export interface LoadedVhost {
 export interface AnalysisOptions {
   /** The state and clients of every virtual host in the plan, by name, if the command has just read them. */
   loaded?: ReadonlyMap<string, LoadedVhost>
-  /**
-   * Whether the command line accepts every risk of message loss. If so, planning does not wait for current message
-   * counts or sizes, and may therefore report risks that these would have ruled out.
-   */
+  /** Whether every risk is accepted. Planning then waits for no current counts, and so may report more risks. */
   acceptsAllRisks?: boolean
   /** Receives the observations of quorum queues, so that applying the plan need not wait for their counts again. */
   idlePeriods?: IdlePeriods
 }
 
-/**
- * Reads the affected virtual hosts, and finds the side effects of the changes, the reasons why any cannot be applied,
- * and the risks of message loss.
- */
+/** Reads the affected virtual hosts, and finds the side effects, blockers and risks of the changes. */
 export async function analyseChanges(
   client: HttpClient,
   changes: readonly Change[],
@@ -189,30 +177,20 @@ async function mayLoseReturningMessages(client: HttpClient, change: Change, afte
 
 const replacesQuorumQueue = (change: Change) => keepsMessages(change) && change.live?.type === 'quorum'
 
-/**
- * Returns the users whose clients are kept disconnected while a queue is replaced (`blockedUsers`): all who use it, except
- * rmqctl's own user (`callerName`). Returns `{}` if the replacement interrupts no client.
- */
 function toBlockingEffects({users, receivers}: QueueUsers, callerName: string): Effects {
   const blockedUsers = users.filter((user) => user !== callerName)
   // The caller is never blocked, but its consumers are cancelled with their queue.
   return blockedUsers.length > 0 || receivers.length > 0 ? {blockedUsers} : {}
 }
 
-/**
- * For the deletion of a virtual host, fetches the `itemKeyOf` of every object in it, so that objects added after planning
- * can be detected. Returns `{}` for any other change.
- */
+/** Records the contents of a virtual host to be deleted, so that objects added after planning can be detected. */
 async function fetchContentEffects(client: HttpClient, change: Change): Promise<Effects> {
   if (change.kind !== vhost || change.action !== 'delete') return {}
   const contents = await fetchVhostContents(client, vhostNameOf(change))
   return {contents: new Set(contents.map(({kind, item}) => itemKeyOf(kind, item)))}
 }
 
-/**
- * Sets `blocker`, the reason to refuse a change, if replacing its queue or exchange would leave a stale replica on a node
- * that is down, or delete a binding whose arguments rmqctl cannot write back.
- */
+/** A replacement must not leave a stale replica on a down node, or delete a binding that rmqctl cannot restore. */
 async function withReplacementBlocker(client: HttpClient, change: Change, downNodes: string[]): Promise<Change> {
   const ref = toResourceRef(change.item)
   const staleReplica = replacesQuorumQueue(change) ? await findStaleReplicaRisk(client, ref, downNodes) : undefined
@@ -228,7 +206,6 @@ function toUsage(state: VhostState, queues: readonly QueueRecord[]): Effects {
   }
 }
 
-/** If a change deletes a queue or a virtual host, adds the numbers of affected messages and consumers to its `effects`. */
 function withDeletedContents(change: Change, state: VhostState): Change {
   if (change.action !== 'delete') return change
   const toLosses = (records: readonly QueueRecord[]): Effects => ({
@@ -241,7 +218,7 @@ function withDeletedContents(change: Change, state: VhostState): Change {
 }
 
 /**
- * Chooses the exchange, such as `orders.rmqctl`, through which the messages of each replaced queue are moved back.
+ * Chooses the lasting exchange through which the messages of each replaced queue are moved back.
  *
  * @throws ToolError (65) if other exchanges have taken all the possible names
  */
@@ -262,10 +239,6 @@ async function analyseReturns(client: HttpClient, state: VhostState, changes: re
   }
 }
 
-/**
- * If one of `changes` alters the default queue type of a virtual host, adds the consequences to its `effects`. They
- * concern the queues declared in future, and the existing queues that keep their type.
- */
 async function withDefaultTypeEffects(client: HttpClient, changes: readonly Change[], loaded: LoadedVhost | undefined) {
   const vhostChange = changes.find(changesDefaultType)
   if (!vhostChange) return changes
@@ -293,8 +266,8 @@ function describeExcess(before: VhostState, changes: readonly Change[]): string[
 }
 
 /**
- * Returns `state` with half-deleted quorum queues marked as available. Such a queue is down only because a replacement
- * was interrupted while deleting it. It need not block the plan, since resuming the replacement discards no messages.
+ * A quorum queue that an interrupted replacement has half deleted is down. It need not block the plan, since resuming
+ * the replacement discards no messages.
  */
 async function ignorePendingDeletions(client: HttpClient, state: VhostState): Promise<VhostState> {
   if (state.queues.every(isAvailable)) return state
@@ -308,10 +281,6 @@ async function ignorePendingDeletions(client: HttpClient, state: VhostState): Pr
   return state.withFacts({queues})
 }
 
-/**
- * Returns a function that finds the queues, messages and bindings that one change of a plan affects. `before` and `after`
- * are the states of the virtual host before and after the whole plan.
- */
 function indexStateEffects(before: VhostState, after: VhostState): (change: Change) => Effects {
   const {vhost: vhostName, topology} = before.facts
   const bindingEnds = (topology?.bindings ?? []).flatMap((each) => {
@@ -344,9 +313,8 @@ function indexStateEffects(before: VhostState, after: VhostState): (change: Chan
 }
 
 /**
- * Returns a function that predicts how a queue behaves after its replacement, and lists the users whose clients must stay
- * disconnected meanwhile. A connected client may lose its unacknowledged deliveries, and messages that it publishes or
- * dead-letters through the default exchange.
+ * The clients of a replaced queue must stay disconnected, because they may lose unacknowledged deliveries, and messages
+ * that they publish or dead-letter through the default exchange.
  */
 async function fetchClientEffects(
   client: HttpClient,
@@ -398,10 +366,7 @@ async function fetchClientEffects(
 const isTemporarySubscription = ({name, exclusive, auto_delete}: QueueRecord) =>
   Boolean(exclusive || auto_delete) && /^(mqtt|stomp)-subscription-/.test(name)
 
-/**
- * Lists the users of a virtual host whom another rmqctl process has blocked from connecting while it replaces queues. Their
- * clients appear in no list now, but reconnect as soon as they are unblocked.
- */
+/** The clients of these users appear in no list now, but reconnect as soon as they are unblocked. */
 async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): Promise<{user: string}[]> {
   const journaled = (await listJournals(client)).flatMap(({journal}) => journal.blockedUsers)
   const blocked = (await listBlockedUsers(client, journaled).catch(ignoreStatus(401, 403))) ?? journaled
@@ -409,12 +374,7 @@ async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): P
   return blocked.filter(({user}) => grants?.some((grant) => grant.user === user) ?? true)
 }
 
-/**
- * Returns a clause that says which clients may lose messages while a queue or an exchange is replaced, or `undefined`.
- * rmqctl normally keeps a queue's clients disconnected meanwhile, but cannot if they log in as its own user, or if it cannot
- * list their connections. The disconnection itself ends temporary subscriptions. For an exchange, the clause is about its
- * publishers.
- */
+/** Returns a clause that says which clients may lose messages during a replacement, or `undefined`. */
 async function describeClientLosses(
   client: HttpClient,
   {kind, item}: Change,
@@ -438,11 +398,7 @@ function findUnwritableBinding({action, effects: {bindings = []}}: Change): stri
   return found && `a binding from '${found.source}' cannot be restored: ${describeUnwritable(found.arguments)}`
 }
 
-/**
- * Sets `blocker`, the reason to refuse a change, if the node of a classic queue is down and the broker is older than
- * RabbitMQ 3.13. Such a broker can neither delete the queue nor list its bindings. This blocks changes to the queue and
- * its bindings, and the deletion or replacement of any exchange in the virtual host.
- */
+/** While the node of a classic queue is down, RabbitMQ before 3.13 can neither delete it nor list its bindings. */
 async function withOutageBlockers(client: HttpClient, vhost: string, changes: readonly Change[]) {
   const isAffected = ({kind, action, effects}: Change) =>
     kind === exchange ? action !== 'create' : kind === binding || (kind === queue && effects.outage)

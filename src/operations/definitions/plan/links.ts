@@ -23,9 +23,8 @@ type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
 /**
  * Finds how a plan's changes to federation upstreams and shovels may lose messages.
  *
- * @param isAccepted whether the user has already accepted a risk. Ruling a risk out can mean waiting for the message
- *   count of a shovel's source queue. The wait is skipped if that is a quorum queue and all risks at the shovel's
- *   destination are accepted.
+ * @param isAccepted whether the user accepts a risk. If all risks of a shovel's destination are accepted, there is no
+ *   wait for the count of its source quorum queue, which could rule them out.
  */
 export async function fetchLinkRisks(
   client: HttpClient,

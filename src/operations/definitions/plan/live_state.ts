@@ -13,29 +13,19 @@ import {findExportedParameters} from '../kinds/parameters.js'
 import {toLiveItem} from '../kinds/queues.js'
 import {fetchVhostItems} from '../kinds/vhosts.js'
 
-/**
- * The objects that were fetched from a broker, indexed by object type (`Kind`) and `itemKeyOf`. It may cover only some types
- * and virtual hosts.
- */
+/** The objects that were fetched from a broker. It may cover only some types and virtual hosts. */
 export class LiveState {
   readonly #objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>
 
   constructor(
     objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>,
-    /**
-     * The fetched queues that rmqctl has created for its own use, temporarily or for a migration. `find` and `list`
-     * omit them.
-     */
+    /** The fetched temporary and migration queues of rmqctl, which `find` and `list` omit. */
     readonly internalQueues: readonly ResourceRef[] = [],
   ) {
     this.#objects = objects
   }
 
-  /**
-   * Returns the broker's version of an object, or `undefined` if it is not among those fetched.
-   *
-   * @param item a definition with at least the fields in `Kind.identity`, such as `vhost` and `name`
-   */
+  /** Finds a fetched object by the `Kind.identity` fields of `item`. */
   find = (kind: Kind, item: JsonObject): JsonObject | undefined => this.#objects.get(kind)?.get(itemKeyOf(kind, item))
 
   /** Lists the fetched objects, grouped by type in the order in which `apply` creates the types. */
@@ -45,10 +35,7 @@ export class LiveState {
 
 /** The part of a broker to read. */
 interface Scope {
-  /**
-   * The virtual hosts whose objects are read; by default, all. The definitions of these virtual hosts are read even if
-   * `kinds` omits that type.
-   */
+  /** The virtual hosts to read; by default, all. Their own definitions are read even if `kinds` omits that type. */
   vhosts?: readonly string[] | undefined
   /** The object types, such as queues, to list in full. */
   kinds: readonly Kind[]
@@ -107,10 +94,7 @@ export async function fetchLiveState(client: HttpClient, scope: Scope): Promise<
   )
 }
 
-/**
- * Deletes from `objects` the `QUEUE.rmqctl` exchanges, through which rmqctl delivers moved messages, and their bindings. The
- * exchanges in `named`, which the caller has explicitly asked to read, are kept.
- */
+/** Lasting exchanges in `named` are kept, because the caller has explicitly asked to read them. */
 function withoutLastingExchanges(objects: Map<Kind, Map<string, JsonObject>>, named: readonly DefinitionItem[]) {
   const namedKeys = new Set(named.filter(({kind}) => kind === exchange).map(({item}) => itemKeyOf(exchange, item)))
   const groupByVhost = (kind: Kind) => groupBy([...(objects.get(kind)?.values() ?? [])], (item) => item.vhost)

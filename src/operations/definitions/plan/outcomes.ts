@@ -4,7 +4,6 @@ import type {JsonObject} from '../../../lib/json.js'
 import type {PendingCount, ResourceRef} from '../../state/counts.js'
 import type {Change} from './plan.js'
 
-/** The result of applying one change of a plan, with the error if it failed. */
 export type Outcome = Readonly<{result: 'done' | 'failed' | 'skipped'; error?: string}>
 
 /** The progress and the results of applying the changes of a plan, which itself never changes. */
@@ -13,15 +12,11 @@ export class Outcomes {
   /** The estimated share of the work that is done, from 0 to 1, for each queue whose replacement has begun. */
   readonly shares = new Map<Change, number>()
   /**
-   * The limits of each virtual host whose change is half applied. `apply` raises limits in an early step, and lowers
-   * limits in a later one. The later step expects the broker to have these values, not the original ones
-   * (`Change.live`).
+   * The limits of each virtual host whose change is half applied: raised, but not yet lowered. The later step expects
+   * the broker to have these values instead of `Change.live`.
    */
   readonly interimItems = new Map<Change, JsonObject>()
-  /**
-   * The replaced quorum queues whose reported counts, which lag by seconds, may not yet include the messages that were moved
-   * back from the temporary queue.
-   */
+  /** The replaced quorum queues whose counts, which lag by seconds, may still lack the messages moved back. */
   readonly pendingCounts = new Map<ResourceRef, PendingCount>()
   /** The first refusal of a change for a missing permission. */
   missingPermission: MissingPermission | undefined
@@ -40,10 +35,7 @@ export class Outcomes {
     this.#outcomes.set(change, {result: 'failed', error})
   }
 
-  /**
-   * Marks a change as failed, with the message of an error. Rethrows any error other than a ToolError, because that is a
-   * bug.
-   */
+  /** Marks a change as failed. Rethrows any error other than a ToolError, because that is a bug. */
   failWith(change: Change, error: unknown): void {
     if (!(error instanceof ToolError)) throw error
     this.missingPermission ??= MissingPermission.findInCauses(error)

@@ -53,10 +53,7 @@ export type Effects = Readonly<{
   /** The number of messages in the affected queue or virtual host. */
   messages?: Count
   consumers?: Count
-  /**
-   * Why the affected queue, or a queue in the affected virtual host, is unavailable: for example, its node is down. Absent if
-   * they are all available.
-   */
+  /** Why the affected queue, or one in the affected virtual host, is unavailable: for example, its node is down. */
   outage?: string | undefined
   /** The identities (`itemKeyOf`) of all objects in a virtual host that is being deleted. */
   contents?: ReadonlySet<string>
@@ -66,8 +63,8 @@ export type Effects = Readonly<{
    */
   queues?: number
   /**
-   * The users whose clients are blocked while a queue is replaced. Never includes the user that rmqctl authenticates
-   * as. An empty array means that only that user's clients are interrupted, which still needs `--disconnect`.
+   * The users to block during a replacement, never rmqctl's own. An empty array means that only that user's clients are
+   * interrupted, which still needs `--disconnect`.
    */
   blockedUsers?: string[]
   /** The user who gets all permissions in a new virtual host by creating it. */
@@ -79,17 +76,11 @@ export type Effects = Readonly<{
   blockedSources?: ReadonlyMap<string, number>
   /** The shovels that are deleted while a queue is replaced, and then restored. */
   shovels?: ResourceRef[]
-  /**
-   * Whether the queue is bound to a helper exchange, such as `orders.rmqctl`, that rmqctl has created to move messages
-   * into it. That binding is not listed in `bindings`.
-   */
+  /** Whether the queue is bound to its lasting exchange. That binding is not listed in `bindings`. */
   hasLastingExchange?: boolean
-  /** The exchange, such as `orders.rmqctl`, through which messages are moved back to a replaced queue. */
+  /** The lasting exchange through which messages are moved back to a replaced queue. */
   returnExchange?: string
-  /**
-   * Whether the change needs `--allow-data-loss`, because its queue, exchange or deleted virtual host may lose
-   * messages.
-   */
+  /** Whether the change has a risk, and so needs `--allow-data-loss`. */
   hasRisk?: boolean
   /** How a replaced or migrated queue, or a virtual host with a new default type, will behave differently, beyond what `differences` shows. */
   behaviour?: BehaviourChange[]
@@ -133,19 +124,13 @@ export function movesMessages(change: Change): boolean {
 /** Whether an object type (`Kind`) is `policy` or `operatorPolicy`. */
 export const isPolicyKind = (kind: Kind): boolean => kind === policy || kind === operatorPolicy
 
-/**
- * Whether a risk of message loss belongs to a change: both concern the same queue or exchange, or the change deletes
- * the virtual host of the object at risk.
- */
+/** Whether a risk concerns the queue or exchange of a change, or the virtual host that it deletes. */
 export const isRiskOf = ({kind, action, item}: Change, risk: Risk): boolean =>
   kind === vhost
     ? action === 'delete' && item.name === risk.vhost
     : item.name === risk.name && item.vhost === risk.vhost && kind.name === risk.kind
 
-/**
- * Whether a change is a replacement, other than of a stream or an unavailable queue. Those lose their messages, because
- * a shovel cannot drain them.
- */
+/** Whether a change is a replacement, except of a stream or an unavailable queue, which no shovel can drain. */
 export const keepsMessages = ({action, live, effects}: Change): boolean =>
   action === 'replace' && live?.type !== 'stream' && effects.outage === undefined
 
@@ -153,9 +138,8 @@ export const keepsMessages = ({action, live, effects}: Change): boolean =>
 export const vhostNameOf = ({kind, item}: Change): string => String(kind === vhost ? item.name : item.vhost)
 
 /**
- * The part of a plan that finishes an interrupted replacement of queues or exchanges. It runs before any other change.
- * Objects that the current plan creates or replaces get the plan's definition. The others only get their messages and
- * bindings back.
+ * The part of a plan that finishes an interrupted replacement. Objects that the plan creates or replaces get its
+ * definition. The others only get their messages and bindings back.
  */
 export interface Recovery {
   run: UnfinishedRun
@@ -163,15 +147,9 @@ export interface Recovery {
   changes: Map<ItemRef, Change>
   /** The users whose clients are blocked while the recovery applies its `changes`. */
   blockedUsers: string[]
-  /**
-   * The default queue type that the interrupted replacement was going to set on the virtual host. `undefined` unless
-   * the current plan asks for the same type.
-   */
+  /** The default queue type that the interrupted replacement was going to set, if the current plan asks for it too. */
   defaultType: string | undefined
-  /**
-   * Descriptions of what the recovery does besides applying `changes`, such as blocking clients. They are shown to the
-   * user, and contain no control characters.
-   */
+  /** What the recovery does besides applying `changes`, for display and without control characters. */
   steps: string[]
   needs: RequiredFlag[]
   /** The risks to the messages that the interrupted replacement left in temporary queues. */
@@ -181,9 +159,7 @@ export interface Recovery {
 export type Plan = Readonly<{
   /** The interrupted replacements to finish before any other change. */
   recoveries: Recovery[]
-  /**
-   * The queues that rmqctl has created for its own use, temporarily or for a migration, in the plan's virtual hosts.
-   */
+  /** The temporary and migration queues of rmqctl in the plan's virtual hosts. */
   internalQueues: readonly ResourceRef[]
   /** The quorum queues that already match the definitions files. They are still checked for having a running replica. */
   unchangedQuorumQueues: readonly DefinitionItem[]
@@ -191,23 +167,16 @@ export type Plan = Readonly<{
   /** The risks that need `--allow-data-loss`. */
   risks: readonly Risk[]
   unchanged: number
-  /**
-   * The number of objects on the broker that no definitions file lists and that the plan keeps. Only the object types and
-   * virtual hosts that the files cover are counted. It is `'unknown'` if only the objects named in the files were read.
-   */
+  /** The number of unlisted objects that the plan keeps in the files' scopes; `'unknown'` if they were not read. */
   unmanaged: Count
   /** Whether adding `--prune` might delete objects that exist only on the broker. False if `--prune` was given. */
   isPrunable: boolean
-  /**
-   * The virtual hosts and users that no definitions file lists, but that `--prune-vhosts` or `--prune-users` keeps because
-   * they are marked on the broker as protected from deletion.
-   */
+  /** The unlisted virtual hosts and users that pruning keeps, because they are protected from deletion. */
   protectedItems: DefinitionItem[]
   /** The number of objects in the files that are ignored, because RabbitMQ or rmqctl manages them. */
   builtIn: number
   /** The number of bindings in an exported definitions file that are ignored, because their queue or exchange does not exist. */
   dangling: number
-  /** The changes made by `--override` files. */
   overrides: Override[]
 }>
 
@@ -232,11 +201,10 @@ interface PlanOptions extends PruneOptions {
 }
 
 /**
- * Compares the desired state with the live state and returns the changes. `analyseChanges` finds their effects
- * and risks.
+ * Compares the desired state with the live state. `analyseChanges` finds the effects and risks of the changes.
  *
- * @throws ToolError (65) if an object depends on one that is neither in the files nor on the broker, such as the
- *   virtual host of a queue. A binding in an exported file is ignored instead (`Plan.dangling`).
+ * @throws ToolError (65) if an object depends on one that is neither in the files nor on the broker. A binding in an
+ *   export is ignored instead (`Plan.dangling`).
  */
 export async function createPlan(desired: DesiredState, live: LiveState, options: PlanOptions): Promise<Plan> {
   const isSelected = ({kind, item}: DesiredItem) => options.isSelected(kind, item)
@@ -311,7 +279,6 @@ function planChange(
   return {...commonFields, action: 'replace', live, differences}
 }
 
-/** Lists the fields of a new object, except its identity fields and default values. */
 function listInitialFields(kind: Kind, item: JsonObject): Difference[] {
   const fields = Object.entries(item).filter(
     ([name, value]) => !kind.identity.includes(name) && !isDefaultValue(kind, name, value),
@@ -320,10 +287,7 @@ function listInitialFields(kind: Kind, item: JsonObject): Difference[] {
   return listDifferences(Object.fromEntries(fields), Object.fromEntries(emptyMaps))
 }
 
-/**
- * Finds the objects on the broker that no file mentions, among the types and virtual hosts that the files manage. The current
- * user's permissions do not count, since creating a virtual host grants them.
- */
+/** The current user's permissions do not count as unmanaged, since creating a virtual host grants them. */
 function findUnmanagedItems({scopes, present, absent}: DesiredState, live: LiveState, options: PlanOptions) {
   const scopeKeys = new Set(scopes.map(({category, vhost: name}) => `${category} ${name}`))
   const unmanaged = live.list().filter(({kind, item}) => {
@@ -343,10 +307,6 @@ function findUnmanagedItems({scopes, present, absent}: DesiredState, live: LiveS
 const isPruneRequested = (kind: Kind, {prune, pruneUsers, pruneVhosts}: PlanOptions): boolean =>
   (kind === user ? pruneUsers : kind === vhost ? pruneVhosts : prune) === true
 
-/**
- * Whether `--prune-users` or `--prune-vhosts` skips a user or a virtual host because it is marked as protected from
- * deletion.
- */
 const isProtectedFromPrune = ({kind, item}: DefinitionItem, options: PlanOptions): boolean =>
   (kind === user || kind === vhost) &&
   isPruneRequested(kind, options) &&
@@ -363,10 +323,7 @@ function shouldPrune({kind, item}: DefinitionItem, {scopes}: DesiredState, live:
   return isPruneRequested(kind, options) && isInScope && !isCurrentUser && !isExemptFromPrune(kind, item, live)
 }
 
-/**
- * Whether `--prune` keeps an object although no file lists it, such as an exclusive queue or an auto-delete exchange. Their
- * bindings are kept too, because they may belong to a connected client.
- */
+/** The bindings of an exempt object are kept too, because they may belong to a connected client. */
 const isExemptFromPrune = (kind: Kind, item: JsonObject, live: LiveState): boolean =>
   kind.isExemptFromPrune?.(item) === true ||
   (kind === binding &&
@@ -375,10 +332,7 @@ const isExemptFromPrune = (kind: Kind, item: JsonObject, live: LiveState): boole
       return dependency.kind !== vhost && liveItem !== undefined && isExemptFromPrune(dependency.kind, liveItem, live)
     }))
 
-/**
- * Omits deletions that the broker cascades: the contents of a virtual host, the permissions of a user, the bindings of
- * a queue.
- */
+/** The broker deletes the contents of a virtual host, a user's permissions and a queue's bindings with them. */
 function omitCascadingDeletions(deletedItems: readonly DefinitionItem[]): DefinitionItem[] {
   const keys = new Set(deletedItems.map(({kind, item}) => itemKeyOf(kind, item)))
   const isDeleted = ({kind, item}: DefinitionItem) => keys.has(itemKeyOf(kind, item))

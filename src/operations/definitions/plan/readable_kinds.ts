@@ -9,9 +9,8 @@ import type {Kind} from '../kinds/kind.js'
 import {ItemFilter} from './item_filter.js'
 
 /**
- * Returns the user tag that rmqctl requires for reading the objects of a type. All types that a definitions file lists
- * under `parameters`, including operator policies and limits, require `policymaker`. If a user could dump only some of
- * them, `apply --prune` with that dump would delete the others.
+ * All types under `parameters`, including operator policies and limits, require `policymaker`. If a user could dump
+ * only some of them, `apply --prune` with that dump would delete the others.
  */
 function tagToRead(kind: Kind): AccessLevel {
   if (kind === vhost) return 'management'
@@ -43,11 +42,7 @@ export async function listReadableKinds(client: HttpClient, onlyVhost?: string, 
   return selected
 }
 
-/**
- * Checks that the selected virtual host, if any, exists on the source cluster of a comparison.
- *
- * @throws ToolError (65) if it does not exist, which would look as if nothing differed
- */
+/** Throws a ToolError (65) if the virtual host is missing on the source, which would look as if nothing differed. */
 export async function assertSourceVhost(client: HttpClient, name: string | undefined): Promise<void> {
   if (name !== undefined && !(await vhosts.exists(client, name)))
     throw new ToolError(`virtual host '${name}' does not exist on the source cluster, ${client.url}.`, 'dataError')

@@ -16,10 +16,7 @@ import {toResourceRef} from './live_state.js'
 import {type Change, keepsMessages, movesMessages, replacesQueue} from './plan.js'
 import {predictState} from './prediction.js'
 
-/**
- * Finds how messages may be lost while queues and exchanges are deleted and declared again. For example, dead letters may be
- * sent to an exchange while it is missing, or messages may be dropped while they wait in a temporary queue.
- */
+/** Finds how replacements may lose messages, such as dead letters that are sent to an exchange while it is missing. */
 export function findReplacementRisks(before: VhostState, after: VhostState, changes: readonly Change[]): Risk[] {
   const replacements = changes.filter(({action}) => action === 'replace')
   if (replacements.length === 0) return []

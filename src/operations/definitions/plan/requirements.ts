@@ -17,11 +17,9 @@ import {mergeRaisedLimits} from '../kinds/vhost_limits.js'
 import {type Change, hasWrites, movesMessages, type Plan, type Recovery} from './plan.js'
 
 /**
- * Checks that the broker and the user can carry out the changes of a plan. Whether the RabbitMQ version supports each
- * object is checked during planning instead.
+ * Runs the preflight checks of a plan. Whether the version supports each object is checked during planning.
  *
- * @throws NothingChanged (69, 77) if the broker or the user does not meet a requirement, (2) if the plan would lock out the
- *   last administrator
+ * @throws NothingChanged (69, 77) for an unmet requirement, (2) if the plan would lock out the last administrator
  */
 export async function preflightPlan(client: HttpClient, plan: Plan): Promise<void> {
   const {name} = await session.whoami(client)
@@ -39,12 +37,7 @@ export async function preflightPlan(client: HttpClient, plan: Plan): Promise<voi
   await checkLockout(client, new Map(userChanges))
 }
 
-/**
- * Predicts whether `apply` would refuse a plan for a reason that no flag overrides, such as a missing permission.
- *
- * @param redactor removes the values of `${…}` references from the object names in the reason
- * @returns the error and its redacted reason, or `undefined` if there is no such obstacle
- */
+/** Predicts an error of `apply` that no flag overrides, such as a missing permission, with its redacted reason. */
 export async function predictFailure(
   client: HttpClient,
   plan: Plan,
@@ -146,10 +139,7 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
   return requirements.filter((each) => each !== false)
 }
 
-/**
- * Lists the permissions needed to delete or replace a queue, an exchange or a binding. The API checks them as for a
- * client.
- */
+/** The API checks the permissions for a deletion or a replacement as it does for a client. */
 function listResourceAccess({kind, action, item, effects: {bindings = [], returnExchange}}: Change): ResourceAccess[] {
   const vhost = String(item.vhost)
   if (action === 'replace') {
@@ -173,9 +163,8 @@ const listBindingAccess = (vhost: string, {source, destination}: JsonObject): Re
 ]
 
 /**
- * Returns the limits, such as `max-queues`, that will apply while a plan creates its queues, by virtual host. They
- * include the plan's increases and removals but not its decreases, which are applied later. Virtual hosts with no
- * raised or removed limit are absent.
+ * Returns the limits that will apply while a plan creates its queues, for the virtual hosts in which it raises or
+ * removes one. Decreases are applied later.
  */
 function collectRaisedLimits(changes: Plan['changes']): Map<string, Limits> {
   const limitsByVhost = new Map<string, Limits>()

@@ -28,10 +28,7 @@ export const removesObject = ({kind, action}: Step): boolean =>
 /** Whether checking a change for message loss needs a `VhostState`: it changes a policy, or `removesObject` is true. */
 export const needsState = (change: Step): boolean => isPolicyKind(change.kind) || removesObject(change)
 
-/**
- * Loads a virtual host to check changes for message loss: its policies and queues, and all exchanges and bindings if a
- * change satisfies `removesObject` or concerns a policy that affects routing.
- */
+/** Loads the policies and queues of a virtual host, and its exchanges and bindings if `changes` may affect routing. */
 export async function loadPlanState(
   client: HttpClient,
   name: string,
@@ -44,9 +41,8 @@ export async function loadPlanState(
 }
 
 /**
- * Starts or continues to watch for activity on the quorum queues that `changes` delete. The message count of a quorum
- * queue lags, so 0 means empty only after the queue has been idle for a while. The queues of all virtual hosts are
- * watched together, so that rmqctl waits only once. Deletions with `effects.hasRisk` are skipped.
+ * Starts or continues to watch the quorum queues that `changes` delete without a risk. Their counts lag, so 0 means
+ * empty only after an idle period. All virtual hosts are watched together, so that rmqctl waits only once.
  */
 export async function observeDeletedQueues(client: HttpClient, changes: readonly Change[], known: IdlePeriods) {
   const deletions = changes.filter(({action, effects}) => action === 'delete' && !effects.hasRisk)
@@ -59,12 +55,7 @@ export async function observeDeletedQueues(client: HttpClient, changes: readonly
   return observeQueues(client, quorumQueues.map(toResourceRef), known)
 }
 
-/**
- * Finds the ways in which the changes to a virtual host may lose messages, and so need `--allow-data-loss`. It is called
- * when planning, and again before applying.
- *
- * @param changes all pending changes of the virtual host, since one may restore what another breaks
- */
+/** Finds the risks of all pending `changes` of a virtual host together, since one may restore what another breaks. */
 export function findPlanRisks(before: VhostState, changes: readonly Change[]): Risk[] {
   const forecast = createForecast(before, changes)
   const {after} = forecast
@@ -84,26 +75,17 @@ export function findPlanRisks(before: VhostState, changes: readonly Change[]): R
   return [...groupValues(changeRisks, toRiskKey).map(([first]) => first), ...replacementRisks, ...displacementRisks]
 }
 
-/**
- * A virtual host's current state, and its predicted states during and after a plan. They are compared to find changes that
- * may lose messages.
- */
+/** A virtual host's current state, and its predicted states during and after a plan. */
 interface Forecast {
   before: VhostState
   /** The predicted states of the virtual host while the plan is partly applied. */
   stages: VhostState[]
   after: VhostState
-  /**
-   * The virtual host after the plan, if replaced queues kept their old types. Comparing it with `after` shows which risks
-   * come from a change of queue type alone.
-   */
+  /** Like `after`, if replaced queues kept their types. It shows which risks come from a change of type alone. */
   withOldTypes: VhostState
   /** The definitions of all objects that the plan changes. */
   plannedItems: ReadonlySet<unknown>
-  /**
-   * The names of the queues that the plan deletes and declares again as classic queues, and that have no clients to
-   * disconnect.
-   */
+  /** The names of the queues that are replaced by classic queues, and that have no clients to disconnect. */
   unusedClassicReplacements: ReadonlySet<unknown>
 }
 
@@ -121,10 +103,6 @@ function createForecast(before: VhostState, changes: readonly Change[]): Forecas
   }
 }
 
-/**
- * Finds how a plan may make exchanges lose messages, in ways that need `--allow-data-loss`. An exchange that outlasts the
- * plan is also checked in each intermediate state (`Forecast.stages`).
- */
 function findPlanExchangeRisks({before, stages, after}: Forecast): Risk[] {
   const risks = (before.facts.topology?.exchanges ?? []).flatMap(({name}) => {
     const states = after.routing.findExchange(name) ? [after, ...stages] : [after]
@@ -135,14 +113,11 @@ function findPlanExchangeRisks({before, stages, after}: Forecast): Risk[] {
 
 interface QueueRisk {
   risk: Risk
-  /**
-   * True if the risk arises while the original queue exists, as from a new policy. False if it arises from replacing or
-   * deleting the queue, or afterwards.
-   */
+  /** Whether the risk arises while the original queue exists, as from a new policy. */
   isUpdate: boolean
 }
 
-/** Finds the ways in which a queue may lose messages during and after a plan, even those that need no `--allow-data-loss`. */
+/** Finds the risks of a queue during and after a plan, including exempt ones. */
 function findQueueRisks({before, stages, after}: Forecast, live: QueueRecord): QueueRisk[] {
   const {name} = live
   const successor = after.findQueue(name)
@@ -154,7 +129,6 @@ function findQueueRisks({before, stages, after}: Forecast, live: QueueRecord): Q
   )
 }
 
-/** Returns the risks of a queue that need `--allow-data-loss`. */
 function omitExemptRisks(forecast: Forecast, live: QueueRecord, found: readonly QueueRisk[]): Risk[] {
   if (found.length === 0) return []
   const {before, after, withOldTypes} = forecast
@@ -170,10 +144,7 @@ function omitExemptRisks(forecast: Forecast, live: QueueRecord, found: readonly 
   return found.filter((each) => !isAllowed(each) && !isUnreachableLimit(forecast, each.risk)).map(({risk}) => risk)
 }
 
-/**
- * Whether a queue's `message-ttl` will come from a policy that the plan creates or updates, so that the user has asked
- * for it. If several policies might apply to the queue, the answer must be yes whichever does.
- */
+/** Whether a queue's `message-ttl` will come from a policy of the plan, so that the user has asked for it. */
 const hasExplicitTtl = ({after, plannedItems}: Forecast, {name, type}: QueueRecord): boolean =>
   resolvePossiblePolicies({queue: name, type}, after.facts.rules).every((effective) =>
     [effective.policy, effective.operatorPolicy].some(
@@ -181,37 +152,26 @@ const hasExplicitTtl = ({after, plannedItems}: Forecast, {name, type}: QueueReco
     ),
   )
 
-/**
- * Whether a risk involves dead-lettering or rerouting messages into an existing queue that is full. The
- * queue's current length is compared with the limits that it will have after the plan.
- */
+/** Whether a risk sends messages into an existing queue that is full, by the limits that it has after the plan. */
 const overflowsFullQueue = ({before, after}: Forecast, {displaced = []}: Risk): boolean =>
   displaced.some((name) => before.findQueue(name) && after.findQueue(name) && !hasRoom(after, name, before))
 
 /**
- * Whether a `delivery-limit` risk of a replaced queue can be ignored, because no message can reach the limit: the queue has
- * no clients, rmqctl raises the limit while it moves the messages, and the new classic queue has no such limit.
+ * No message can reach this `delivery-limit`: the queue has no clients, rmqctl raises the limit while it moves the
+ * messages, and the new classic queue has no such limit.
  */
 const isUnreachableLimit = ({before, unusedClassicReplacements}: Forecast, {cause, name}: Risk): boolean =>
   cause === 'delivery-limit' && unusedClassicReplacements.has(name) && before.consumers(name) === 0
 
-/**
- * Creates a `displacement` risk for each existing queue that may overflow with messages dead-lettered or rerouted from
- * elsewhere. It is a separate risk so that, if queue A overflows queue B, `--allow-data-loss-for=A` does not accept the loss
- * in B.
- */
+/** Displacement is a separate risk so that, if A overflows B, `--allow-data-loss-for=A` does not cover B. */
 const findDisplacementRisks = (before: VhostState, risks: readonly Risk[]): Risk[] =>
   [...new Set(risks.flatMap((risk) => risk.displaced ?? []))]
     .filter((name) => before.findQueue(name))
     .flatMap((name) => toQueueRisks(before, name, [{cause: 'displacement'}]))
 
 /**
- * Selects the queues to check for message loss, normally all. To save time, it skips the empty queues that the plan
- * keeps if both of these hold:
- * - the changes cannot route messages anywhere new
- * - all delay queues (queues with a message TTL and a dead-letter exchange) are empty
- *
- * At worst, a skipped queue then loses its dead-letter destination, which does not require `--allow-data-loss`.
+ * To save time, this skips the empty queues that the plan keeps, if the changes add no routes and all delay queues are
+ * empty. At worst, such a queue loses its dead-letter destination, which is exempt.
  */
 function selectExposedQueues(before: VhostState, after: VhostState, changes: readonly Change[]): QueueRecord[] {
   const mayAddRoutes =
@@ -223,8 +183,8 @@ function selectExposedQueues(before: VhostState, after: VhostState, changes: rea
 }
 
 /**
- * Lists the intermediate states of a plan to check for message loss, each as the changes applied so far. There is one after
- * each step that changes policies or replaces objects, since such a step may break routing until a later step repairs it.
+ * Lists the intermediate states of a plan, each as the changes applied so far. A step that changes policies or replaces
+ * objects may break routing until a later step repairs it.
  */
 function listStages(changes: readonly Change[]): Change[][] {
   const ofKind = (selected: Kind) => changes.filter(({kind}) => kind === selected)
@@ -244,9 +204,8 @@ const withOldType = (change: Change): Step =>
   replacesQueue(change) ? {...change, item: omitFields(change.item, ['type'])} : change
 
 /**
- * Selects the changes that create the bindings and destination queues of a dead-letter or alternate exchange that the
- * plan assigns to existing objects. `apply` makes these changes before it sets policies. Otherwise the exchange would
- * receive messages before it can route them, and drop them.
+ * Selects the creations of the bindings and queues of a dead-letter or alternate exchange that the plan assigns to
+ * existing objects. They must precede the policies, or the exchange would drop messages that it cannot route yet.
  */
 export const selectNewRoutes = (changes: readonly Change[]): Change[] =>
   groupValues(changes, vhostNameOf).flatMap((group) => {

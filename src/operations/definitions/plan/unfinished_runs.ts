@@ -30,11 +30,7 @@ export function toSelection(items: readonly DefinitionItem[]): RunSelection {
   }
 }
 
-/**
- * Plans how to finish the interrupted replacements that involve the objects or users of a plan. It changes nothing.
- *
- * @returns the recoveries, and notes about the interrupted replacements that the plan leaves alone
- */
+/** Plans how to finish the interrupted replacements that involve a plan's objects or users, with notes on others. */
 export async function planRecoveries(
   client: HttpClient,
   listedItems: readonly DefinitionItem[],
@@ -57,10 +53,8 @@ export async function planRecoveries(
 }
 
 /**
- * Whether a change could disturb an interrupted replacement in `vhostName` whose record (`Journal`) has an unknown
- * format. Any queue or exchange may be involved, so this is true for any change in the virtual host, and for its
- * deletion. Changes to permissions are exempt: a user could otherwise forge a journal to keep their access from being
- * revoked.
+ * A journal of an unknown format may involve any queue or exchange of its virtual host. Changes to permissions are
+ * exempt: a user could otherwise forge a journal to keep their access from being revoked.
  */
 function mayDisturbRun({kind, item, action}: Change, vhostName: string): boolean {
   if (kind === vhost) return action === 'delete' && item.name === vhostName
@@ -93,11 +87,6 @@ function toRecovery(run: UnfinishedRun, allChanges: readonly Change[]): Recovery
   return {run, changes, blockedUsers, defaultType, steps, risks, needs: [...needs]}
 }
 
-/**
- * Whether finishing the interrupted replacement of a queue may lose the messages in its temporary queue, and so needs
- * `--allow-data-loss`. True if `change` deletes the queue. Also true if the interrupted command allowed loss, and the
- * queue has been or will be replaced.
- */
 function mayLoseTemporaryMessages(
   {item, isReplaced, hasTemporaryObject}: UnfinishedRun['objects'][number],
   change: Change | undefined,
@@ -106,10 +95,7 @@ function mayLoseTemporaryMessages(
   return change?.action === 'delete' || Boolean(item.allowsLoss && (change || isReplaced))
 }
 
-/**
- * Whether `changes` modify or block any of `journal.blockedUsers`, the users that an interrupted replacement keeps from
- * connecting.
- */
+/** Whether `changes` modify or block any of the blocked users of a journal. */
 export const concernsUsers = (journal: Journal, changes: readonly Change[]): boolean =>
   changes.some(({kind, item, effects: {blockedUsers}}) =>
     journal.blockedUsers.some((blocked) =>
@@ -118,10 +104,8 @@ export const concernsUsers = (journal: Journal, changes: readonly Change[]): boo
   )
 
 /**
- * Whether a plan lists or affects a queue or an exchange of an interrupted replacement (`journal`). If so, the broker may
- * lack objects that the replacement has yet to restore, and a change could lose the messages in its temporary queue.
- *
- * @param listedItems the objects that the files list, even if they need no change
+ * Whether a plan lists or affects a queue or an exchange of a journal. If so, the broker may lack objects that the
+ * replacement has yet to restore, and a change could lose the messages in its temporary queue.
  */
 export function concernsRun(
   journal: Journal,
@@ -131,10 +115,6 @@ export function concernsRun(
   return listedItems.some((entry) => refersToItem(journal, entry)) || changes.some((change) => affects(journal, change))
 }
 
-/**
- * Whether an object is a queue or an exchange of an interrupted replacement (`journal`), or refers to one, as a binding
- * does.
- */
 function refersToItem(journal: Journal, {kind, item}: DefinitionItem): boolean {
   const isReplaced = (type: unknown, name: unknown) =>
     item.vhost === journal.vhost && journal.items.some((replaced) => replaced.kind === type && replaced.name === name)

@@ -13,10 +13,8 @@ function listClassicArguments({kind, action, item}: Change): string[] {
 }
 
 /**
- * Sets `blocker`, the reason to refuse a change, on each change that creates a queue with classic-only arguments and no
- * explicit type, if the virtual host's default queue type will be `quorum` or `stream`.
- *
- * @param changes the changes in the named virtual host
+ * Sets `blocker` on each of a virtual host's `changes` that creates a queue with classic-only arguments and no type, if
+ * the default queue type will be `quorum` or `stream`.
  */
 export async function withDefaultTypeBlockers(
   client: HttpClient,

@@ -61,9 +61,8 @@ const describeQueue = ({kind, item, redactedItem}: DefinitionItem) =>
   describeItemWithVhost({kind, item: redactedItem ?? item})
 
 /**
- * Finds the quorum queues that have no running replica. The API reveals this state only to a request with
- * `enable_queue_totals`. Sends one such request per queue, or per virtual host if there are many queues, and repeats it
- * briefly in case a replica is starting. A queue whose request fails is not reported.
+ * The API reveals that a quorum queue has no running replica only to a request with `enable_queue_totals`. It is
+ * repeated briefly in case a replica is starting. A queue whose request fails is not reported.
  */
 async function findWithoutReplica<T extends DefinitionItem>(
   client: HttpClient,

@@ -14,12 +14,7 @@ export function redactDifference({isSecret, item}: Change, {path, from, to}: Dif
   return {path, ...(before !== undefined && {from: before}), ...(after !== undefined && {to: after})}
 }
 
-/**
- * Redacts the credentials in each string of a value, with `redactSecrets`. A string that starts with a scheme is
- * treated as a URL, whatever the name of its field.
- *
- * @param name the name of the field that holds `value`
- */
+/** A string that starts with a scheme is treated as a URL, whatever the `name` of its field. */
 const redactCredentials = (value: Json, name: string): Json =>
   mapScalars(value, (scalar, path) => {
     if (typeof scalar !== 'string') return scalar
@@ -54,7 +49,6 @@ export const formatDifference = ({path, from, to}: Difference) =>
 
 const formatOptionalValue = (value: Json | undefined) => (value === undefined ? 'none' : formatFieldValue(value))
 
-/** Describes the side effects of a change. */
 function describeEffects(change: Change): string[] {
   const {action, kind} = change
   const {queues = 0, outage, bindings = [], blockedUsers = [], shovels = [], grantee} = change.effects
@@ -71,7 +65,6 @@ function describeEffects(change: Change): string[] {
   return effects
 }
 
-/** Describes what a change does to the messages and consumers of its queue or virtual host. */
 function describeUsage(change: Change): string[] {
   const {messages, consumers} = change.effects
   const verb = change.effects.hasRisk ? 'moves' : 'keeps'

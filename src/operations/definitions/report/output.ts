@@ -14,11 +14,7 @@ import {describeSharedCause, listPlanSections, type PlanSection, redactRisks} fr
 const colors = {create: green, update: yellow, replace: yellow, delete: red, failed: red}
 const failureTitle = 'Applying this plan would fail'
 
-/**
- * Renders a plan, or its results, for every formatter: as text, Markdown, an object and rows.
- *
- * @param isQuiet whether to omit the summary from the text and the Markdown
- */
+/** Renders a plan, or its results, for every formatter. `isQuiet` omits the summary from the text and the Markdown. */
 export function renderPlan(stdout: Output, planReport: report.PlanReport, isQuiet: boolean) {
   const {cluster, plan, failure, outcomes} = planReport
   const groups = report.groupPlanEntries(planReport)
@@ -94,11 +90,7 @@ function toRow(change: Change, outcome: Outcome | undefined): Row {
   return toCells({action, kind: kind.name, vhost, name: report.formatTitle(change), needs, error: blocker, ...outcome})
 }
 
-/**
- * Formats a plan as Markdown for a pull request, with the risks and the destructive changes first.
- *
- * @param summary the summary line and the notes; empty to omit them and the heading
- */
+/** Formats a plan for a pull request, with the risks first. An empty `summary` omits the heading too. */
 function formatPlanMarkdown(
   cluster: string,
   groups: readonly report.PlanGroup[],

@@ -43,9 +43,8 @@ export interface PlanEntry {
 }
 
 /**
- * One section of a printed plan. Its heading is a virtual host's name, or `cluster` for cluster-wide objects. Do not
- * use the heading as a key: `${env:X}` may be either a reference to a variable or the literal name of another virtual
- * host.
+ * One section of a printed plan, headed by a virtual host's name or `cluster`. Do not use the heading as a key:
+ * `${env:X}` may be either a reference or the literal name of another virtual host.
  */
 export type PlanGroup = [heading: string, entries: PlanEntry[]]
 
@@ -93,10 +92,6 @@ export function groupPlanEntries({plan: {recoveries, changes}, outcomes}: PlanRe
   })
 }
 
-/**
- * Formats the heading of a virtual host in a plan, normally just its name. A name with unusual characters becomes
- * `vhost` followed by the quoted name, and `cluster` becomes `vhost cluster`.
- */
 function formatVhostHeading(vhost: string, changes: readonly Change[]): string {
   const name = String(changes.find((change) => change.redactedItem)?.redactedItem?.vhost ?? vhost)
   if (name === 'cluster') return 'vhost cluster'
@@ -143,10 +138,7 @@ export interface PlanLine {
 /** The indent, in columns, of the details of a change when they are printed below its title. */
 export const detailIndent = 4
 
-/**
- * The last column in which details may start next to their title. Beyond it, too little of an 80-column terminal is
- * left.
- */
+/** The last column in which details may start next to their title, to leave enough of an 80-column terminal. */
 const maxDetailColumn = 46
 
 /** Returns a function that formats an entry as lines. The details of all `entries` start in the same column. */
@@ -185,10 +177,7 @@ const verbs: Readonly<Record<ChangeAction, [toDo: string, done: string]>> = {
   delete: ['to delete', 'deleted'],
 }
 
-/**
- * Formats the summary lines of a plan: the numbers of planned or applied changes and of ignored objects, the changes made by
- * `--override` files, and the options that must be added to apply it.
- */
+/** Formats the summary lines of a plan: its counts, its overrides, and the options that must be added to apply it. */
 export function formatSummary({plan, missingFlags, isRefused, failure, outcomes}: PlanReport): string[] {
   const {recoveries, changes, unchanged, unmanaged, dangling} = plan
   const isApplied = outcomes !== undefined
@@ -220,10 +209,7 @@ export function formatSummary({plan, missingFlags, isRefused, failure, outcomes}
   return lines.map(escapeLineForTerminal)
 }
 
-/**
- * Returns the machine-readable form of a plan, which `diff` and `apply` print and `--expect` reads. Secrets are
- * redacted.
- */
+/** Returns the redacted JSON form of a plan, which `diff` and `apply` print and `--expect` reads. */
 export function toPlanJson({cluster, plan, failure, outcomes}: PlanReport): JsonObject {
   return {
     format: 1,

@@ -6,10 +6,7 @@ import {escapeLineForTerminal} from '../../../output/terminal.js'
 import {isRiskOf, type Plan} from '../plan/plan.js'
 import {formatDifference} from './details.js'
 
-/**
- * A section that is printed below the changes of a plan, such as "Risk of message loss". Its strings contain no control
- * characters.
- */
+/** A section below the changes of a plan, such as "Risk of message loss". Its strings have no control characters. */
 export interface PlanSection {
   title: string
   /** Whether the section lists risks that need an option, such as `--allow-data-loss`. */
@@ -42,10 +39,7 @@ function describeCounts({cause, when, messages, backlog, outage}: Risk): string 
   return `loses ${backlog !== 'unknown' && messages < backlog ? `${messages} of ${backlog}` : describeMessages(messages)}`
 }
 
-/**
- * Builds the sections printed between a plan's changes and its summary, least serious first: "Changes in behaviour", "Risk of
- * breaking clients" and "Risk of message loss". Each groups its objects by cause; empty ones are omitted.
- */
+/** Builds the non-empty sections between a plan's changes and its summary, least serious first. */
 export function listPlanSections(plan: Plan): PlanSection[] {
   const {changes, risks} = plan
   const vhosts = new Set([...changes.flatMap(({item}) => item.vhost ?? []), ...risks.map(({vhost}) => vhost)])

@@ -22,10 +22,7 @@ import {type ConnectivityResult, errorToResult, failedResult, okResult, warningR
 
 const maxSkewSeconds = 60
 
-/**
- * Checks that RabbitMQ responds at an endpoint, then its version and clock, the handling of encoded slashes, and the
- * user's tags and permissions. Failures are returned as check results.
- */
+/** Checks RabbitMQ's version and clock, encoded slashes and the user's access. Failures are returned as results. */
 export async function checkBroker(
   io: Io,
   target: Target,
@@ -83,10 +80,7 @@ async function respondsAlone(endpoint: Endpoint, timeBudget: TimeBudget, credent
   return response?.status === 200
 }
 
-/**
- * Checks that an encoded slash reaches the broker. Some reverse proxies decode `%2F` in a path, so that names
- * containing a slash never reach the broker.
- */
+/** Some reverse proxies decode `%2F` in a path, so that names containing a slash never reach the broker. */
 async function checkEncodedSlash(endpoint: Endpoint, timeBudget: TimeBudget, credentials: Credentials) {
   const altered = await endpoint.probePath({method: 'GET', path: '/api/vhosts/%2F'}, timeBudget, credentials)
   return altered?.error
@@ -94,10 +88,7 @@ async function checkEncodedSlash(endpoint: Endpoint, timeBudget: TimeBudget, cre
     : okResult('path', 'names with a slash reach the broker unchanged')
 }
 
-/**
- * Reports the RabbitMQ version in a `GET /api/overview` response, as a warning if rmqctl is not tested with it. Returns
- * `undefined` if the response is an error, or is not from RabbitMQ.
- */
+/** Checks a `GET /api/overview` response; `undefined` if it is an error, or is not from RabbitMQ. */
 function checkVersion(response: HttpResponse): ConnectivityResult | undefined {
   if (response.status !== 200 || isHtml(response)) return undefined
   let overview: {node?: unknown; rabbitmq_version?: unknown; erlang_version?: unknown} | null
@@ -119,10 +110,7 @@ function checkVersion(response: HttpResponse): ConnectivityResult | undefined {
   )
 }
 
-/**
- * Compares the broker's clock with the local clock. It tolerates small differences: the `Date` header has a resolution
- * of one second and can be a second old, and the request takes time.
- */
+/** The `Date` header has a resolution of one second and can be a second old, and the request takes time. */
 function checkClock({header}: HttpResponse, sentAt: number): ConnectivityResult {
   const serverTime = Date.parse(header('date'))
   if (Number.isNaN(serverTime))
@@ -164,10 +152,7 @@ async function checkStatistics(client: HttpClient): Promise<ConnectivityResult[]
   return [failedResult('statistics', detail, advice)]
 }
 
-/**
- * The `doctor` check that the selected node (for example, by `-n`) is running in this cluster. Other commands fail if
- * it is not.
- */
+/** Other commands fail if the selected node (for example, by `-n`) is not running in this cluster. */
 async function checkNode(client: HttpClient, {name, source}: TargetNode): Promise<ConnectivityResult> {
   try {
     await nodes.assertRunning(client, await nodes.qualifyName(client, name))
@@ -182,10 +167,7 @@ async function checkNode(client: HttpClient, {name, source}: TargetNode): Promis
   }
 }
 
-/**
- * Checks that the virtual host exists and that the user has permissions in it. The API shows permissions only to
- * administrators. If no virtual host was selected, a missing or hidden default one does not fail the check.
- */
+/** If no virtual host was selected, a missing or hidden default one does not fail the check. */
 async function checkVhost(client: HttpClient, {vhost, hasVhost}: Settings, user: session.CurrentUser) {
   const name = JSON.stringify(vhost)
   const ownGrants = session.isAdministrator(user) ? prefetch(permissions.findOwn(client, [vhost])) : undefined

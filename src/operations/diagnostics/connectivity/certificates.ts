@@ -15,12 +15,7 @@ import {toSocketAddress} from './network.js'
 const dayMs = 86_400_000
 const expiryWarningDays = 30
 
-/**
- * Performs a TLS handshake and checks that the server's certificate is trusted, matches the hostname and is within its
- * validity period.
- *
- * @param proxied the connection through an HTTP proxy, if one is used
- */
+/** Checks the server certificate's trust, hostname and validity. `proxied` is a connection through an HTTP proxy. */
 export async function checkTls(target: Target, timeoutMs: number, proxied?: Duplex): Promise<ConnectivityResult[]> {
   const {url, proxy, tunnel} = target
   const startMs = clock.now()
@@ -42,10 +37,7 @@ export async function checkTls(target: Target, timeoutMs: number, proxied?: Dupl
   return [okResult('tls', detail), ...(target.tls.rejectUnauthorized ? results : results.map(downgradeToWarning))]
 }
 
-/**
- * Turns a failed certificate check into a warning, for `--insecure`, with which an invalid certificate stops no
- * command.
- */
+/** With `--insecure`, an invalid certificate stops no command. */
 const downgradeToWarning = (result: ConnectivityResult): ConnectivityResult =>
   result.status === 'failed'
     ? warningResult(result.check, `${result.detail}; accepted because of --insecure`, result.advice)
@@ -70,10 +62,7 @@ async function handshake({tls, url}: Target, timeoutMs: number, tunnel?: Duplex)
   return socket
 }
 
-/**
- * Checks that the certificate chain is trusted, given the verification `error` of the handshake (empty if none). Dates
- * and hostnames are left to `checkExpiry` and `checkNames`.
- */
+/** `error` is the handshake's, or empty. Dates and hostnames are left to `checkExpiry` and `checkNames`. */
 function checkChain(error: string, certificate: DetailedPeerCertificate, {tls}: Target): ConnectivityResult {
   const isValidityError = /EXPIRED|NOT_YET_VALID/.test(error)
   const isTrusted = isValidityError ? hasTrustedRoot(certificate, tls) : error === '' || /ALTNAME/.test(error)

@@ -11,9 +11,8 @@ import {checkDns, checkTcp, toSocketAddress} from './network.js'
 const maxStepTimeout = 10
 
 /**
- * Checks one management API endpoint step by step, and stops at the first failure: DNS and TCP (or the SSH, Kubernetes
- * or SOCKS5 tunnel, if there is one), TLS, and the broker. The TCP connection, the TLS handshake and the first request
- * each time out after at most 10 seconds.
+ * Checks one endpoint step by step, and stops at the first failure: DNS and TCP (or the tunnel), TLS, and the broker.
+ * The TCP connection, the TLS handshake and the first request each time out after at most 10 seconds.
  */
 export async function checkEndpoint(io: Io, target: Target, settings: Settings): Promise<ConnectivityResult[]> {
   const timeoutMs = Math.min(settings.timeout ?? maxStepTimeout, maxStepTimeout) * 1000
@@ -56,9 +55,7 @@ async function checkTransport(target: Target, timeoutMs: number): Promise<Connec
   return [warningResult('tls', 'none: others on the network can read the password', advice)]
 }
 
-/**
- * Opens a `CONNECT` tunnel to an HTTPS server through an HTTP proxy. Returns `undefined` if the proxy refuses or fails.
- */
+/** Opens a `CONNECT` tunnel through an HTTP proxy; `undefined` if the proxy refuses or fails. */
 async function openTunnel({url, tls}: Target, proxy: ForwardProxy, timeoutMs: number): Promise<Duplex | undefined> {
   const pool = connectToProxy({tls, connectMs: timeoutMs}, proxy, {headersTimeout: timeoutMs})
   const path = `${url.hostname}:${url.port || 443}`

@@ -45,11 +45,7 @@ export async function checkTcp(
   return failedResult('tcp', detail, advice)
 }
 
-/**
- * Opens a TCP connection and closes it again.
- *
- * @returns `undefined` on success, otherwise the error, whose code is `timeout` if the attempt timed out
- */
+/** Returns `undefined` if the port accepts a connection, otherwise the error, whose code may be `timeout`. */
 function probePort(address: SocketAddress, timeoutMs: number): Promise<NodeJS.ErrnoException | undefined> {
   return new Promise((resolve) => {
     const socket = connect(address)
@@ -71,13 +67,7 @@ export async function lookUpAddresses(hostname: string, family: 4 | 6): Promise<
   return [...new Set(records.map(({address}) => address))]
 }
 
-/**
- * Connects to each port in turn.
- *
- * @param timeoutMs the total timeout for all ports
- * @param log receives a line for each attempt and each failure
- * @returns the ports that cannot be reached
- */
+/** Connects to each port in turn, within `timeoutMs` in total, and returns those that cannot be reached. */
 export async function findUnreachablePorts(
   host: string,
   ports: readonly number[],

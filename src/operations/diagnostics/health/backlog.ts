@@ -15,17 +15,11 @@ import {queueFinding, type Severity} from '../finding.js'
 import {mayBeCelery} from './clients.js'
 import {findReachedLimit} from './limits.js'
 
-/**
- * Returns the queue length samples of the last minute, newest first. The broker's latest sample is omitted, because its value
- * may not be final yet.
- */
+/** Returns the last minute's samples, newest first, without the latest, whose value may not be final yet. */
 const lengthSamples = ({messages_details: details}: Pick<QueueSnapshot, 'messages_details'>) =>
   details?.samples?.slice(1) ?? []
 
-/**
- * Returns the growth of a queue in messages per second, negative if it is shrinking, or `undefined` if there are too
- * few samples.
- */
+/** Returns the growth of a queue in messages per second, or `undefined` if there are too few samples. */
 export function computeGrowthRate(queue: Pick<QueueSnapshot, 'messages_details'>): number | undefined {
   return computeSlope(lengthSamples(queue))
 }
@@ -44,10 +38,7 @@ function isGrowingSteadily(queue: QueueSnapshot): boolean {
 /** The longest acceptable time to consume the backlog of a growing queue. Beyond it, the queue is reported. */
 const maxBacklogSeconds = 300
 
-/**
- * The lowest consume rate, in messages per second, to assume when estimating how long a backlog takes to clear. The
- * samples cover one minute, so a consumer that is busy with one long job would otherwise have a rate of 0.
- */
+/** The samples cover one minute, so a consumer that is busy with one long job would otherwise have a rate of 0. */
 const minMeasurableRate = 1 / 60
 
 /** Returns how many messages per second the consumers of a growing queue have processed, or `undefined` if unknown. */
@@ -67,10 +58,7 @@ function measureConsumeRate(cluster: ClusterView, queue: QueueSnapshot, growth: 
   return publishRate > 0 ? Math.max(0, publishRate - growth) : undefined
 }
 
-/**
- * Whether the consumers of a queue may be delaying acknowledgements on purpose. True if no message is ready, and a consumer
- * has a prefetch limit (it may be filling a batch) or may be Celery (which holds scheduled tasks until they are due).
- */
+/** A consumer with a prefetch limit may be filling a batch, and Celery holds scheduled tasks until they are due. */
 const mayHoldOnPurpose = (cluster: ClusterView, queue: QueueSnapshot) =>
   queue.messages_ready === 0 &&
   cluster
@@ -79,10 +67,7 @@ const mayHoldOnPurpose = (cluster: ClusterView, queue: QueueSnapshot) =>
       (each) => each.prefetch_count > 0 || mayBeCelery(cluster.findConnection(each.channel_details.connection_name)),
     )
 
-/**
- * Reports a queue that grew in every sample despite a consumer or a polling client, and whose backlog would take more
- * than `maxBacklogSeconds` to consume. The finding is an error only if nothing is consumed.
- */
+/** Reports a consumed queue that grew in every sample, and whose backlog would outlast `maxBacklogSeconds`. */
 export const growingQueueRule = healthRule('growing-queue', 'backlog', (cluster) =>
   cluster.queues.flatMap((queue) => {
     const [newest] = lengthSamples(queue)
@@ -108,10 +93,7 @@ export const growingQueueRule = healthRule('growing-queue', 'backlog', (cluster)
 const needsConsumer = ({type, exclusive, name}: QueueSnapshot) =>
   type !== 'stream' && !exclusive && !/^mqtt-(subscription|will)-/.test(name)
 
-/**
- * Counts the messages that wait for a consumer, without the unconfirmed dead letters of a quorum queue. If the number
- * of dead letters is unknown, only ready messages count. Returns `NaN` for a queue without statistics.
- */
+/** Counts the waiting messages without a quorum queue's unconfirmed dead letters; `NaN` without statistics. */
 function countBacklog({type, messages, messages_ready: ready, messages_dlx: deadLetters}: QueueSnapshot): number {
   if (type !== 'quorum') return Number(messages)
   return deadLetters === undefined ? Number(ready) : Number(messages) - deadLetters
@@ -138,10 +120,7 @@ export const noConsumerRule = healthRule('no-consumer', 'backlog', (cluster) => 
     })
 })
 
-/**
- * Returns the severity and an explanation for a queue that has messages and no consumer, or `undefined` if it is
- * evidently meant to delay messages. A TTL and a dead-letter exchange alone do not show that.
- */
+/** Returns `undefined` for an evident delay queue. A TTL and a dead-letter exchange alone are no such evidence. */
 function judgeBacklog(
   cluster: ClusterView,
   queue: QueueSnapshot,
@@ -168,10 +147,7 @@ function judgeBacklog(
   return {severity: stuck ? 'error' : 'warning', note: [stuck, expiry, hint].filter(Boolean).join('; ')}
 }
 
-/**
- * Whether a queue seems to have lost its consumers: it once had one, has delivered nothing for a minute, and still
- * receives messages. The last condition excludes an idle error queue whose only consumer was a shovel that emptied it.
- */
+/** The queue must still receive messages, which excludes an idle error queue that only a shovel has consumed. */
 function hasLostItsConsumers(queue: QueueSnapshot): boolean {
   const {message_stats: stats} = queue
   const getsWork = isSustained(listRecentIncreases(stats?.publish_details)) || isGrowingSteadily(queue)
@@ -189,10 +165,7 @@ function mayBeMovedOnly({snapshot}: ClusterView, {message_stats: stats}: QueueSn
   return snapshot.isPartial === true || (movedCount > 0 && consumedCount <= movedCount)
 }
 
-/**
- * Whether a queue is a delay queue that dead-letters to another with a shorter TTL, as in a chain of delay levels.
- * False if clients have consumed from either queue, or if the second dead-letters back to the first.
- */
+/** Whether a queue is a delay queue that dead-letters to another with a shorter TTL, as in a chain of levels. */
 function isDelayLevel(cluster: ClusterView, queue: QueueSnapshot): boolean {
   const onlyDelays = (each: QueueSnapshot) =>
     cluster.retention(each).isDelayQueue &&
@@ -205,10 +178,7 @@ function isDelayLevel(cluster: ClusterView, queue: QueueSnapshot): boolean {
   return onlyDelays(queue) && cluster.findDeadLetterQueues(queue).some(isNextLevel)
 }
 
-/**
- * Returns a queue with a consumer or a polling client that gets the expired messages of `queue`, directly or through delay
- * queues.
- */
+/** Returns a consumed queue that gets the expired messages of `queue`, directly or through delay queues. */
 function findConsumedSuccessor(cluster: ClusterView, queue: QueueSnapshot): QueueSnapshot | undefined {
   const reached = new Set([...cluster.findDeadLetterQueues(queue), ...cluster.findCcQueues(queue)])
   for (const next of reached) {

@@ -15,10 +15,7 @@ interface ConsumerGroup {
   queueNames: string[]
   connectionNames: (string | undefined)[]
   unackedCount: number
-  /**
-   * The number of unacknowledged messages from which the group can count as stuck: the highest prefetch limit on a
-   * channel, or the sum of the limits of a queue's active consumers. An unlimited prefetch counts as 0.
-   */
+  /** The number of unacknowledged messages from which the group can count as stuck; 0 for an unlimited prefetch. */
   prefetchLimit: number
   /** Whether a consumer has a prefetch limit above 1. */
   prefetchesSeveral: boolean
@@ -27,17 +24,11 @@ interface ConsumerGroup {
 
 interface Inactivity {
   ms: number
-  /**
-   * Whether the inactivity may have lasted longer than `ms`, because it began before the oldest statistics sample. The
-   * broker keeps between one and ten minutes of samples for a channel.
-   */
+  /** Whether the inactivity began before the oldest sample. The broker keeps one to ten minutes for a channel. */
   isLowerBound: boolean
 }
 
-/**
- * Measures how long a channel or a queue has had no deliveries and no acknowledgements. Returns 0 ms if its statistics show
- * no delivery yet, as in the first few seconds of a channel.
- */
+/** Measures the time without deliveries and acknowledgements; 0 if the statistics show no delivery yet. */
 function measureInactivity(stats: ConsumerGroup['stats']): Inactivity {
   if (!stats?.deliver_get_details?.samples?.[0]?.sample) return {ms: 0, isLowerBound: false}
   const [sinceAck, sinceDelivery] = [stats?.ack_details, stats?.deliver_get_details].map(({samples = []} = {}) => {
@@ -52,10 +43,7 @@ function measureInactivity(stats: ConsumerGroup['stats']): Inactivity {
   return sinceAck.ms < sinceDelivery.ms ? sinceAck : sinceDelivery
 }
 
-/**
- * Returns whether a connection is blocked because it published during a resource alarm. Until the alarm clears, the
- * broker does not read its acknowledgements either.
- */
+/** Whether a resource alarm has blocked a connection. The broker then does not read its acknowledgements either. */
 export const isBlocked = (connection: Connection | undefined) => connection?.state === 'blocked'
 
 /** Whether a connection uses py-amqp, as Celery and any other program built on kombu do. */
@@ -165,10 +153,7 @@ function findStuckConsumer(cluster: ClusterView, group: ConsumerGroup): RuleFind
   })
 }
 
-/**
- * Reports the channels that could not be checked for stuck consumers, such as new channels, which have no counts for a
- * few seconds. See `awaitChannelCounts`.
- */
+/** Reports the channels that could not be checked, such as new ones, which have no counts for a few seconds. */
 export const uncheckedConsumersRule = healthRule('unchecked-consumers', 'unknown', (cluster) => {
   const {channels, consumers} = cluster.snapshot
   const checksAllQueues = cluster.queues === cluster.snapshot.queues

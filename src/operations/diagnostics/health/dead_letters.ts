@@ -33,10 +33,7 @@ interface DeadEnd {
   affects: 'all' | 'all-without-cc' | 'some' | 'some-without-cc'
 }
 
-/**
- * Reports dead-letter routes that lead to no queue. One policy can set the same dead-letter target for many queues, so
- * findings are grouped by target instead of by queue.
- */
+/** Reports dead-letter routes that lead to no queue, grouped by target, since one policy can set it for many queues. */
 export const deadLettersRule = healthRule('unroutable-dead-letters', 'data-loss', (cluster) => {
   const deadEnds = cluster.queues.flatMap((queue) => {
     // A delayed will is dead-lettered to its MQTT topic, which need not have subscribers.
@@ -64,11 +61,7 @@ const exceptions: Partial<Record<DeadEnd['affects'], string>> = {
   'some-without-cc': ', unless that key is used only in CC headers',
 }
 
-/**
- * Rates a queue whose dead letters reach no queue: an error if they are being lost now, otherwise a warning. `outcome` says
- * what happens to them, such as `are lost`. Returns `undefined` for an empty, unused queue with `at-least-once`
- * dead-lettering.
- */
+/** The finding is an error if dead letters are being lost now, and otherwise a warning. */
 function judgeDeadEnd(
   cluster: ClusterView,
   queue: QueueSnapshot,
@@ -88,20 +81,13 @@ function judgeDeadEnd(
   return {severity: 'warning', outcome: `${verb} be lost${exception}`}
 }
 
-/**
- * Whether a queue holds or receives messages that will expire: its `message-ttl` is at most an hour, and no client consumes
- * from it or polls it.
- */
 const hasExpiringMessages = (cluster: ClusterView, queue: QueueSnapshot) =>
   cluster.retention(queue).limit('message-ttl') <= maxUsualDelayMs &&
   (Boolean(queue.messages_ready) || isReceiving(queue)) &&
   queue.consumers === 0 &&
   !isConsumed(cluster, queue)
 
-/**
- * Whether the consumers of a queue keep rejecting messages. The broker does not count rejections, so they are inferred
- * from the deliveries that are not acknowledged, requeued or still held.
- */
+/** The broker does not count rejections, so they are inferred from deliveries not acknowledged, requeued or held. */
 function isRejecting(cluster: ClusterView, queue: QueueSnapshot): boolean {
   const {message_stats: stats} = queue
   if (!queue.consumers || stats?.deliver_no_ack || stats?.get_no_ack) return false
@@ -116,10 +102,7 @@ function isRejecting(cluster: ClusterView, queue: QueueSnapshot): boolean {
   return isSustained(unsettled) && unsettled.reduce((sum, count) => sum + count, 0) > maxHeld
 }
 
-/**
- * Whether publishers seem to omit the `CC` header that a delay queue needs to route its expired messages. True if
- * messages have left the delay queue, but no queue that a `CC` key could reach shows any sign of receiving one.
- */
+/** Whether publishers seem to omit the `CC` header that a delay queue needs to route its expired messages. */
 function hasCcRoutedNothing(cluster: ClusterView, queue: QueueSnapshot): boolean {
   const targets = cluster.findCcQueues(queue)
   const hasHadNoMessage = (target: QueueSnapshot) =>
@@ -159,11 +142,8 @@ export const stuckDeadLettersRule = healthRule('stuck-dead-letters', 'stuck', (c
 const maxInFlight = 32
 
 /**
- * Whether the `count` unconfirmed dead letters of a quorum queue may be in flight rather than stuck. True in either
- * case:
- * - At least `count` messages per second are published to the queue.
- * - `count` is at most `maxInFlight`, and the queue has ready messages or was shorter than `count` in the last minute.
- *   This covers queues that are fed by dead-lettering, which have no publish rate.
+ * Whether `count` unconfirmed dead letters may be in flight rather than stuck. A queue that is fed by dead-lettering
+ * has no publish rate, so its length is considered too.
  */
 function mayHaveInFlight(queue: QueueSnapshot, count: number): boolean {
   if (Number(queue.message_stats?.publish_details?.avg_rate ?? 0) >= count) return true
@@ -171,10 +151,7 @@ function mayHaveInFlight(queue: QueueSnapshot, count: number): boolean {
   return count <= maxInFlight && Boolean(queue.messages_ready || wasShorter)
 }
 
-/**
- * Reports queues whose dead-letter queue is unavailable. Skips quorum queues that are already holding undelivered dead
- * letters, because `stuckDeadLettersRule` reports those.
- */
+/** Reports queues whose dead-letter queue is unavailable, except those that `stuckDeadLettersRule` reports. */
 export const deadLetterTargetDownRule = warningRule('dead-letter-target-down', 'down', (cluster) => {
   const sources = cluster.queues.filter((queue) => isAvailable(queue) && !queue.messages_dlx)
   const findDownTarget = (queue: QueueSnapshot) =>
@@ -186,10 +163,7 @@ export const deadLetterTargetDownRule = warningRule('dead-letter-target-down', '
   })
 })
 
-/**
- * Returns why a quorum queue cannot deliver the dead letters that it holds, such as `queue "failed" is full`, or `undefined`
- * if no cause is found.
- */
+/** Returns why a quorum queue cannot deliver its dead letters, such as `queue "failed" is full`, or `undefined`. */
 function findObstacle(cluster: ClusterView, queue: QueueSnapshot, mayBeInFlight: boolean): string | undefined {
   const deadEnd = findDeadEnd(cluster, queue)
   if (deadEnd && (deadEnd.affects === 'all' || !mayBeInFlight))
@@ -202,10 +176,6 @@ function findObstacle(cluster: ClusterView, queue: QueueSnapshot, mayBeInFlight:
   return undefined
 }
 
-/**
- * Finds why the dead letters of a queue are unroutable. Returns `undefined` if the queue has no dead-letter exchange,
- * or if its route seems to work.
- */
 function findDeadEnd(cluster: ClusterView, queue: QueueSnapshot): DeadEnd | undefined {
   const route = cluster.deadLetterRoute(queue)
   if (!route) return undefined

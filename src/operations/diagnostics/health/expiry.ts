@@ -5,11 +5,9 @@ import {healthRule} from '../cluster_view.js'
 import {queueFinding} from '../finding.js'
 
 /**
- * The threshold for reporting an expiring quorum delay queue as an error rather than a warning.
- *
- * Such a queue is deleted `expires` after its creation, so only messages that arrive in the first
+ * A quorum delay queue is deleted `expires` after its creation, so only messages that arrive in the first
  * `expires - message-ttl` milliseconds are dead-lettered in time. The API does not report a queue's age. If that period
- * is no longer than this threshold and the queue is in use, `doctor` assumes that it loses messages.
+ * is no longer than this and the queue is in use, `doctor` assumes that it loses messages.
  */
 const shortSafePeriodMs = 60_000
 

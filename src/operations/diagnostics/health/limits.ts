@@ -27,11 +27,7 @@ export function findReachedLimit(
   return nextBytes !== 'unknown' && nextBytes > maxBytes ? {limit: maxBytes, text: formatSize(maxBytes)} : undefined
 }
 
-/**
- * Reports queues at their length limit. It is an error if clients are publishing to the queue, and it either rejects
- * their messages or drops its oldest ones without dead-lettering them to a queue. Otherwise, or for a limit of 0 or 1,
- * it is a warning.
- */
+/** Reports queues at their length limit, as an error if that is rejecting or dropping messages now. */
 export const queueFullRule = healthRule('queue-full', 'limit', (cluster) =>
   cluster.queues.flatMap((queue) => {
     const reached = findReachedLimit(cluster, queue)
@@ -52,10 +48,7 @@ export const queueFullRule = healthRule('queue-full', 'limit', (cluster) =>
   }),
 )
 
-/**
- * Reports virtual hosts and users that have reached a limit such as `max-connections`. They are reported even if no client
- * has been refused yet, because the API does not show refusals.
- */
+/** Reports reached virtual host and user limits, even if no client was refused: the API does not show refusals. */
 export const limitReachedRule = healthRule('limit-reached', 'limit', (cluster) =>
   (cluster.snapshot.limits ?? [])
     .filter(({used, limit}) => used >= limit)

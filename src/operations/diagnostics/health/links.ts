@@ -11,10 +11,7 @@ function describeState(state: string, reason?: string): string {
   return state === 'starting' ? 'is still connecting' : `is not running${reason ? ` (${reason})` : ''}`
 }
 
-/**
- * Reports shovels that are not running. Static shovels are defined in the configuration file of a node, and have no
- * virtual host.
- */
+/** Reports shovels that are not running. Static shovels have no virtual host. */
 export const shovelDownRule = healthRule('shovel-down', 'down', ({snapshot}) =>
   snapshot.shovels
     .filter(({state}) => failedStates.has(state))

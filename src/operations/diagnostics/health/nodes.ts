@@ -86,10 +86,7 @@ export const partitionRule = healthRule('network-partition', 'down', ({snapshot}
 /** The fraction of file descriptors or Erlang processes in use at which a node is about to run out of them. */
 const usageThreshold = 0.9
 
-/**
- * Creates a rule that reports nodes close to a resource limit. Each connection takes a file descriptor and several
- * Erlang processes.
- */
+/** Each connection takes a file descriptor and several Erlang processes. */
 const createNodeLimitRule = (name: string, field: 'fd' | 'proc', noun: string) =>
   healthRule(name, 'limit', ({snapshot}) =>
     snapshot.nodes.flatMap((node) => {

@@ -10,10 +10,7 @@ import type {QueueSnapshot} from '../../snapshot/history.js'
 import {type ClusterView, healthRule} from '../cluster_view.js'
 import {queueCommandArgs, type RuleFinding} from '../finding.js'
 
-/**
- * Reports policies that `doctor` cannot check, because rmqctl cannot evaluate their regular expression: it is too slow, or
- * uses syntax that JavaScript lacks.
- */
+/** Reports policies whose pattern is too slow to evaluate, or uses syntax that JavaScript lacks. */
 export const uncheckedPoliciesRule = healthRule('unchecked-policies', 'unknown', (cluster) =>
   listUnknownPolicies(cluster).map((policy) => {
     const kind = cluster.snapshot.operatorPolicies.includes(policy) ? 'operator policy' : 'policy'
@@ -48,10 +45,7 @@ export const ineffectivePolicyRule = healthRule('ineffective-policy', 'unused', 
 
 type QueuesByPolicy = Map<NamedPolicy | undefined, QueueSnapshot[]>
 
-/**
- * Maps each effective policy to the queues that it applies to. A policy that applies only to exchanges maps to an empty
- * array.
- */
+/** A policy that applies only to exchanges maps to an empty array. */
 function groupQueuesByPolicy(cluster: ClusterView, uncheckedVhosts: ReadonlySet<string>): QueuesByPolicy {
   const {queues, exchanges} = cluster.snapshot
   const queuesByPolicy: QueuesByPolicy = new Map()
@@ -62,10 +56,6 @@ function groupQueuesByPolicy(cluster: ClusterView, uncheckedVhosts: ReadonlySet<
   return queuesByPolicy
 }
 
-/**
- * Explains why a policy has no effect on the queues that it matches. Returns `undefined` if it matches none, or is a
- * catch-all that is only overridden by narrower policies of higher priority.
- */
 function explainIneffectivePolicy(
   policy: NamedPolicy,
   cluster: ClusterView,

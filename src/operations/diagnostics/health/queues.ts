@@ -65,10 +65,7 @@ export const unresponsiveQueueRule = healthRule('unresponsive-queue', 'stuck', (
   ]
 })
 
-/**
- * Reports quorum queues that would lose quorum if one more replica stopped. A queue with one replica is skipped if that is
- * deliberate: the broker has one node, or `x-quorum-initial-group-size` is 1.
- */
+/** Reports quorum queues that would lose quorum if one more replica stopped, unless a single one is deliberate. */
 export const noSpareMemberRule = healthRule('no-spare-member', 'replication', ({queues, snapshot: {nodes}}) => {
   // `online` includes the members on drained nodes.
   const stopped = nodes.filter((node) => node.running === false || node.being_drained).map(({name}) => name)
@@ -91,10 +88,7 @@ export const unsynchronisedMirrorRule = healthRule('unsynchronised-mirror', 'rep
   })),
 )
 
-/**
- * Reports a queue that keeps delivering the same messages. The broker has no counters per message, so this is inferred
- * from sustained redeliveries that outnumber both first deliveries and acknowledgements by more than two to one.
- */
+/** The broker has no counters per message, so a redelivery loop is inferred from sustained redeliveries. */
 export const redeliveryLoopRule = healthRule('redelivery-loop', 'stuck', (cluster) =>
   cluster.queues.flatMap((queue) => {
     const {message_stats: stats} = queue

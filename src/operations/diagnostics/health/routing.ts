@@ -70,22 +70,13 @@ const sumPublishRates = (exchanges: readonly ExchangeSnapshot[]) =>
 const routesNothing = (exchange: ExchangeSnapshot) =>
   publishRate(exchange) > 0 && Number(exchange.message_stats?.publish_out_details?.avg_rate ?? 0) === 0
 
-/**
- * Whether `rate` is high enough to account for `otherRate`. Used to compare the publish rate of exchanges with the rate
- * at which channels drop unroutable messages. The factor of 2 allows for their different sampling times.
- */
+/** Whether `rate` is high enough to account for `otherRate`. The factor of 2 allows for different sampling times. */
 const mayExplain = (rate: number, otherRate: number) => otherRate <= 2 * rate
 
 /** Whether an exchange carries Celery's heartbeats, events or remote control commands, which need no listener. */
 const isCeleryBroadcast = ({name}: ExchangeSnapshot) => name === 'celeryev' || name.endsWith('.pidbox')
 
-/**
- * Filters out Celery's channels if their unroutable messages seem to be only broadcasts (events and remote control
- * commands), which are harmless to drop. It compares their drop rate with the publish rate of Celery's broadcast
- * exchanges.
- *
- * @param channels the channels that publish unroutable messages
- */
+/** Omits Celery's `channels` if their unroutable messages seem to be only broadcasts, which are harmless to drop. */
 function withoutCeleryEvents(cluster: ClusterView, channels: ChannelSnapshot[], exchanges: ExchangeSnapshot[]) {
   const isCelery = (channel: ChannelSnapshot) => mayBeCelery(cluster.findConnection(channel.connection_details?.name))
   const broadcastRate = sumPublishRates(exchanges.filter(isCeleryBroadcast))
@@ -94,11 +85,8 @@ function withoutCeleryEvents(cluster: ClusterView, channels: ChannelSnapshot[], 
 }
 
 /**
- * Suggests a command to investigate unroutable messages: `trace_tail` for a single topic exchange, to show the routing
- * keys, and otherwise `list_bindings`.
- *
- * `trace_tail` binds a temporary queue, which could trigger auto-deletion or divert messages from an alternate
- * exchange. It is therefore not suggested if the exchange is auto-delete, or has an alternate exchange or a policy.
+ * `trace_tail` shows the routing keys, but binds a temporary queue, which could trigger auto-deletion or divert
+ * messages from an alternate exchange.
  */
 function suggestCommand(vhost: string, [exchange, ...others]: readonly ExchangeSnapshot[]): string[] {
   const canTap =

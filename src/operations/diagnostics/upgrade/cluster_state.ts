@@ -25,12 +25,8 @@ import {gainsCapability} from './rule.js'
 export type PreUpgradeState = Omit<UpgradeContext, 'to' | 'path'>
 
 /**
- * Fetches the state of a running cluster that the upgrade rules need, and checks it. A large cluster is checked in parts,
- * one for each virtual host. What the user is not allowed to see is reported in `skippedChecks`.
- *
- * @param to the target version
- * @param onlyVhost defaults to all virtual hosts
- * @returns the findings of each part, for `mergeFindings`
+ * Fetches the state that the upgrade rules need, and checks it: for a large cluster in parts, one for each virtual
+ * host. Returns the findings of each part, for `mergeFindings`. What the user cannot see is in `skippedChecks`.
  */
 export async function checkPreUpgradeState(
   client: HttpClient,
@@ -103,10 +99,7 @@ function listPermittedFeatures(environment: Term): Set<string> {
   )
 }
 
-/**
- * Lists the bindings whose keys have more than two `#` wildcards, which RabbitMQ 4.3.5 rejects. Sends one request per
- * virtual host.
- */
+/** RabbitMQ 4.3.5 rejects a binding key with more than two `#` wildcards. */
 async function listWildcardBindings(client: HttpClient, {exchanges, hidden}: Snapshot) {
   const listInVhost = async (vhost: string) => {
     const listed = await listIfVisible('bindings', bindings.list(client, vhost, ['source', 'routing_key']), hidden)

@@ -77,29 +77,19 @@ export const upgradeRules = [
   ]),
 ]
 
-/**
- * Runs the `selected` rules in the order of `upgradeRules`. A rule with a `since` version runs only if the upgrade goes
- * from an earlier version to that version or a later one.
- */
 function runApplicable(selected: readonly UpgradeRule[], upgrade: UpgradeContext): Finding[] {
   const isApplicable = ({name, since}: UpgradeRule) =>
     selected.some((rule) => rule.name === name) && (since === undefined || crossesVersion(upgrade, since))
   return runRules(upgradeRules.filter(isApplicable), upgrade)
 }
 
-/**
- * Finds what blocks an upgrade, and what it breaks or changes. If the cluster already runs the target version,
- * only the state of its nodes is checked.
- */
+/** Finds what blocks an upgrade, and what it breaks or changes. On the target version, only nodes are checked. */
 export function runUpgradeRules(upgrade: UpgradeContext): Finding[] {
   const nodeRules = [...readinessRules, unfinishedUpgradeRule, unknown.skippedChecksRule]
   return runApplicable(upgrade.path?.length === 0 ? nodeRules : upgradeRules, upgrade)
 }
 
-/**
- * The upgrade rules about client applications. They also apply when applications migrate to a new cluster of a later
- * version.
- */
+/** The rules about client applications, which also apply to a migration to a cluster of a later version. */
 const applicationRules: readonly UpgradeRule[] = [
   clients.frameMaxRule,
   bindings.topicWildcardsRule,
@@ -111,12 +101,7 @@ const applicationRules: readonly UpgradeRule[] = [
   permissions.possiblePassiveDeclaresRule,
 ]
 
-/**
- * Finds what breaks or changes for the applications of a cluster when they move to a cluster of a later version.
- *
- * @param to the version of the new cluster, such as `4.2.5`
- * @param onlyVhost defaults to all virtual hosts
- */
+/** Finds what breaks or changes for the applications of a cluster when they move to one of the later version `to`. */
 export async function findApplicationChanges(
   oldClient: HttpClient,
   to: string,
@@ -130,11 +115,7 @@ export async function findApplicationChanges(
   return mergeFindings(await checkPreUpgradeState(oldClient, to, check, onlyVhost), upgradeRules)
 }
 
-/**
- * Runs the upgrade rules on a running cluster.
- *
- * @param extraRules additional rules, which run after the built-in ones
- */
+/** Runs the upgrade rules, and then `extraRules`, on a running cluster. */
 export async function checkUpgrade(
   client: HttpClient,
   to: string,

@@ -25,10 +25,7 @@ export const mirroringPoliciesRule: UpgradeRule = {
   find: (upgrade) => (isSingleNode(upgrade) ? [] : toMirroringFindings(upgrade, bootFailure)),
 }
 
-/**
- * Reports policies with `ha-mode` on a single-node broker. Unlike in a cluster, they do not prevent the upgrade to 4.0, but
- * 4.0 ignores `ha-mode` and rejects definitions that contain it.
- */
+/** On a single node, `ha-mode` does not prevent the upgrade, but 4.0 ignores it and rejects definitions with it. */
 export const ignoredMirroringPoliciesRule: UpgradeRule = {
   name: 'ignored-mirroring-policies',
   since: '4.0',
@@ -39,10 +36,7 @@ export const ignoredMirroringPoliciesRule: UpgradeRule = {
       : [],
 }
 
-/**
- * Whether the broker is known to have one node. A snapshot without nodes, as from a definitions file, counts as a
- * cluster.
- */
+/** A snapshot without nodes, as from a definitions file, counts as a cluster. */
 const isSingleNode = ({cluster}: UpgradeContext) => cluster.snapshot.nodes.length === 1
 
 function toMirroringFindings({cluster, usedDeprecatedFeatures}: UpgradeContext, consequence: string): RuleFinding[] {
@@ -68,11 +62,7 @@ function groupMirroringPolicies(kind: 'policy' | 'operator policy', policies: re
   return groupValues(withHaMode, ({vhost}) => vhost).map((group) => group.map(({vhost, name}) => ({kind, vhost, name})))
 }
 
-/**
- * Advises how to remove the `ha-*` keys from policies. `removeCommand` does that in all virtual hosts at once, which can
- * change the policy that applies to a queue. If any queue could then lose messages, the advice is to adjust the policies
- * first.
- */
+/** `removeCommand` acts in all virtual hosts at once, and can change the policy that applies to a queue. */
 function buildRemovalAdvice(cluster: ClusterView): Pick<Finding, 'message' | 'command'> {
   const loss = findLossWithoutMirroring(cluster)
   if (loss) {
@@ -94,11 +84,8 @@ function buildRemovalAdvice(cluster: ClusterView): Pick<Finding, 'message' | 'co
 }
 
 /**
- * Returns the first risk of message loss from removing the `ha-*` keys from all policies, or `undefined`. The removal
- * can put a queue under another policy in two ways:
- *
- * - A policy with only `ha-*` keys is deleted, so the next matching policy applies.
- * - A policy with other keys too starts to apply to quorum queues and streams, which ignored it because of `ha-mode`.
+ * Removing the `ha-*` keys can put a queue under another policy. A policy with no other keys is deleted, and one with
+ * others starts to apply to quorum queues and streams, which ignored it because of `ha-mode`.
  */
 function findLossWithoutMirroring(cluster: ClusterView): Risk | undefined {
   const risks = [...new Set(cluster.snapshot.queues.map(({vhost}) => vhost))].flatMap((vhost) => {

@@ -130,9 +130,8 @@ export const khepriRule: UpgradeRule = {
 }
 
 /**
- * Blocks an upgrade to 4.2 with `rolling_restart --enable-feature-flags` if there are transient non-exclusive queues.
- * That option enables Khepri, and with Khepri such queues keep the nodes from starting after a later upgrade to 4.3.
- * The rule applies only with that option, so it is not among `upgradeRules`.
+ * With Khepri, transient non-exclusive queues keep the nodes from starting after a later upgrade to 4.3. The rule
+ * applies only to `rolling_restart --enable-feature-flags`, which enables Khepri, so it is not among `upgradeRules`.
  */
 export const prematureKhepriRule: DiagnosticRule<UpgradeContext> = {
   name: 'khepri-with-transient-queues',

@@ -22,8 +22,7 @@ function listSufficientPermissions(version: string): readonly (keyof Permissions
 }
 
 /**
- * Returns a function that tests whether `grant` gives its user at least one of `permissions`, such as `read`, on a
- * queue or exchange name. If `permissions` is empty, every name passes.
+ * Returns a test of whether `grant` gives any of `permissions` on a name. If there are none, every name passes.
  *
  * @throws ToolError (65) if a pattern cannot be evaluated
  */
@@ -42,10 +41,7 @@ interface AffectedUser {
   user: string
   vhost: string
   connections: string[]
-  /**
-   * A queue or an exchange that the user could no longer declare passively after the upgrade. `undefined` if rmqctl cannot
-   * tell what the user's permissions allow.
-   */
+  /** An object that the user could no longer declare passively; `undefined` if the permissions are unknown. */
   example?: FindingSubject | undefined
 }
 
@@ -59,12 +55,7 @@ const groupObjects = ({queues, exchanges}: Snapshot) =>
     ({vhost}) => vhost,
   )
 
-/**
- * Finds an object that a user may declare passively before the upgrade, but not afterwards.
- *
- * @returns `undefined` if the upgrade denies the user none of `objects`; `{}` if a permission pattern cannot be
- *   evaluated
- */
+/** Finds an object that a user can no longer declare passively, if any; `{}` if a pattern cannot be evaluated. */
 function assessGrant(
   {from, to}: UpgradeContext,
   grant: Grant,
@@ -89,11 +80,7 @@ function assessGrant(
 /** Whether a connection is known to use a protocol without passive declares: any but AMQP 0-9-1 and 0-8. */
 const lacksPassiveDeclares = ({protocol}: Connection) => protocol !== undefined && !/^(AMQP|Direct) 0/.test(protocol)
 
-/**
- * Lists the users who may be unable to declare a queue or an exchange passively after the upgrade, because the new version
- * requires stricter permissions for that. The API does not show who uses passive declares, so the result is based on
- * permissions.
- */
+/** The API does not show who uses passive declares, so the result is based on permissions. */
 function listAffectedUsers(upgrade: UpgradeContext): AffectedUser[] {
   const {cluster, grants, from, to} = upgrade
   const before = listSufficientPermissions(from)

@@ -13,9 +13,7 @@ import {clusterFinding, gainsCapability, toPositionalArgs, type UpgradeContext, 
 
 const compareQueues = (a: Queue, b: Queue) => compareBytes(a.vhost, b.vhost) || compareBytes(a.name, b.name)
 
-/**
- * Groups queues by virtual host and returns one finding per group, with the applications that consume from its queues.
- */
+/** Returns one finding per virtual host, with the applications that consume from its queues. */
 export const toQueueFindings = (
   cluster: ClusterView,
   queues: readonly Queue[],
@@ -29,18 +27,11 @@ export const toQueueFindings = (
 const transientFeature = 'transient_nonexcl_queues'
 const transientPermit = `deprecated_features.permit.${transientFeature} = true`
 
-/**
- * Whether a queue is an MQTT subscription queue on RabbitMQ 3.11 or earlier. Such a queue need not be reported as transient
- * and non-exclusive, because later versions declare it as exclusive.
- */
+/** The MQTT subscription queues of 3.11 or earlier need no report, because later versions declare them exclusive. */
 const isLegacyMqttQueue = ({name}: Queue, version: string) =>
   name.startsWith('mqtt-subscription-') && !supports(version, 'nativeMqtt')
 
-/**
- * Lists the classic queues that are neither durable nor exclusive, which RabbitMQ 4.3 rejects by default. Omits old
- * MQTT queues (`isLegacyMqttQueue`). Returns an empty array if `rabbitmq.conf` explicitly permits
- * `transient_nonexcl_queues`.
- */
+/** Lists the transient non-exclusive classic queues, which 4.3 rejects unless `rabbitmq.conf` permits them. */
 export const listTransientQueues = ({cluster, from, permittedFeatures}: UpgradeContext): Queue[] =>
   permittedFeatures?.has(transientFeature)
     ? []
@@ -49,9 +40,8 @@ export const listTransientQueues = ({cluster, from, permittedFeatures}: UpgradeC
       )
 
 /**
- * The text with which `check_upgrade` reports transient non-exclusive queues. A 4.3 node fails to start if its database
- * has such a queue. A single node with Mnesia does start, because it discards these queues when it stops, but
- * applications can no longer declare them.
+ * A 4.3 node fails to start if its database has a transient non-exclusive queue. A single node with Mnesia does start,
+ * because it discards these queues when it stops, but applications can no longer declare them.
  */
 const transientProblem = 'neither durable nor exclusive, but 4.3 rejects such queues, and may fail to start with them'
 
@@ -82,11 +72,7 @@ export const transientQueuesRule: UpgradeRule = {
   },
 }
 
-/**
- * Returns the command to suggest for transient queues: `delete_queue` if they are abandoned, otherwise `list_queues`. They
- * count as abandoned if none has messages or consumers, and their virtual host has no connection that might use them. The
- * deletion uses `--where messages=0`, because `--if-empty` ignores unacknowledged messages.
- */
+/** The deletion uses `--where messages=0`, because `--if-empty` ignores unacknowledged messages. */
 function buildCleanupCommand(cluster: ClusterView, queues: readonly [Queue, ...Queue[]]): string[] {
   const [{vhost}] = queues
   const where = (...conditions: string[]) => conditions.flatMap((condition) => ['--where', condition])
@@ -126,10 +112,7 @@ export const stompSubscriptionsRule: UpgradeRule = {
   },
 }
 
-/**
- * Lists the mirrored classic queues that can be converted to quorum queues. Returns an empty array for a single node,
- * where queues have no mirrors.
- */
+/** Lists the mirrored classic queues that can be converted to quorum queues. A single node has no mirrors. */
 export function listMirroredQueues(cluster: ClusterView): Queue[] {
   if (cluster.snapshot.nodes.length === 1) return []
   return cluster.snapshot.queues
@@ -137,19 +120,15 @@ export function listMirroredQueues(cluster: ClusterView): Queue[] {
     .filter((queue) => 'ha-mode' in cluster.resolvePolicy(queue).definition)
 }
 
-/**
- * Returns the `convert_queues` command to suggest for a virtual host. It includes `--disconnect` if the virtual host has
- * connections, because the command requires that option even with `--dry-run`.
- */
+/** Returns the command to suggest for a virtual host. With connections, even `--dry-run` needs `--disconnect`. */
 export function toConversionCommand(cluster: ClusterView, vhost: string): string[] {
   const hasClients = cluster.snapshot.connections.some((connection) => connection.vhost === vhost)
   return ['convert_queues', '-p', vhost, ...(hasClients ? ['--disconnect'] : [])]
 }
 
 /**
- * Returns the message and the suggested command for a `problem` that converting to quorum queues solves. The command
- * converts the whole virtual host, because only then does `convert_queues` make `quorum` the default queue type.
- * Without that default, clients that declare a converted queue without `x-queue-type` get 406 PRECONDITION_FAILED.
+ * The command converts the whole virtual host, because only then does `convert_queues` make `quorum` the default type.
+ * Otherwise, clients that declare a converted queue without `x-queue-type` get 406 PRECONDITION_FAILED.
  */
 function adviseConversion({cluster, from}: UpgradeContext, vhost: string, problem: string) {
   const command = toConversionCommand(cluster, vhost)
@@ -188,10 +167,7 @@ export const unsynchronisedMirrorsRule: UpgradeRule = {
     ),
 }
 
-/**
- * Lists the arguments of a queue that RabbitMQ 4.3 would reject if the queue had to be created again. Redeclaring the
- * queue with them still works as long as it exists.
- */
+/** RabbitMQ 4.3 rejects these arguments only for a new queue. Redeclaring an existing one with them still works. */
 const listRejectedArgumentNames = ({type, arguments: args}: Queue, {permittedFeatures}: UpgradeContext): string[] =>
   listRejectedArguments(type, args, '4.3').filter(
     (name) => name !== 'x-queue-master-locator' || !permittedFeatures?.has('queue_master_locator'),

@@ -5,28 +5,19 @@ import type {UpgradeRule} from './rule.js'
 
 const source = 'https://www.rabbitmq.com/docs/rolling-upgrade'
 
-/**
- * The `doctor` rules that detect when it is unsafe to stop a node, such as during an alarm or a network partition. They
- * apply whatever the target version is.
- */
+/** The `doctor` rules that detect when it is unsafe to stop a node, whatever the target version is. */
 export const readinessRules: readonly UpgradeRule[] = [nodeDownRule, maintenanceRule, partitionRule, alarmRule].map(
   ({name, find}) => ({name, source, find: ({cluster}) => find(cluster)}),
 )
 
-/**
- * Reports nodes with different versions. This does not block an upgrade, since the remedy is to upgrade the other
- * nodes.
- */
+/** Mixed versions do not block an upgrade, since the remedy is to upgrade the other nodes. */
 export const unfinishedUpgradeRule: UpgradeRule = {
   name: mixedVersionsRule.name,
   source,
   find: ({cluster}) => mixedVersionsRule.find(cluster),
 }
 
-/**
- * Reports quorum queues with fewer than three members, which lose their majority while one member restarts. Reports
- * nothing on a single-node broker.
- */
+/** Reports quorum queues with fewer than three members, which lose their majority while one member restarts. */
 export const tooFewMembersRule: UpgradeRule = {
   name: 'too-few-members',
   source,

@@ -49,10 +49,7 @@ export const crossesVersion = ({from, to}: Pick<UpgradeContext, 'from' | 'to'>, 
 /** Converts a series such as `4.2` to a version that stands for its newest patch release. A full version is unchanged. */
 export const toNewestPatch = (version: string): string => (version === seriesOf(version) ? `${version}.999` : version)
 
-/**
- * Whether the target version of an upgrade has a capability that the current version lacks. A target such as `4.2` stands
- * for its newest patch release.
- */
+/** Whether the target version (for a series, its newest patch) has a capability that the current one lacks. */
 export const gainsCapability = ({from, to}: Pick<UpgradeContext, 'from' | 'to'>, capability: Capability): boolean =>
   !supports(from, capability) && supports(toNewestPatch(to), capability)
 

@@ -8,10 +8,7 @@ interface RejectedSetting {
   key: string
   /** The first series that rejects the setting. */
   since: string
-  /**
-   * The paths of the setting in the application environment, such as `rabbit.ssl_options.cacerts`. Empty if the API
-   * omits it.
-   */
+  /** The paths in the application environment, such as `rabbit.ssl_options.cacerts`. Empty if the API omits them. */
   paths: readonly string[]
   /**
    * A value for which `check_upgrade` does not report the setting as a blocker. It is either the old version's default,
@@ -154,10 +151,9 @@ export const rejectedSettingsRule: UpgradeRule = {
 }
 
 /**
- * Lists the settings that would keep an upgraded node from starting, for the user to look for in `rabbitmq.conf`. Omits
- * those that `rejectedSettingsRule` reports. The API cannot prove that a setting is unset: it shows only one node, and
- * does not tell a default from an explicit value. It also omits the settings of disabled plugins, which a starting node
- * still validates.
+ * Lists the rejected settings for the user to look for in `rabbitmq.conf`. The API cannot prove that one is unset: it
+ * shows only one node, does not tell a default from an explicit value, and omits the settings of disabled plugins,
+ * which a starting node still validates.
  */
 export const uncheckedSettingsRule: UpgradeRule = {
   name: 'unchecked-settings',

@@ -58,19 +58,13 @@ export function findNextVersion(from: string): string | undefined {
   return isAtLeast(from, newest) ? undefined : (findUpgradePath(from, newest)?.[0] ?? newest)
 }
 
-/**
- * Whether a node's `version`, such as `4.2.5`, is the one to upgrade to. `target` is an exact version, or a series such as
- * `4.2`.
- */
+/** Whether a node's `version` matches `target`, which is an exact version or a series such as `4.2`. */
 export const matchesTarget = (version: string, target: string): boolean =>
   version === target || seriesOf(version) === target
 
 /**
- * Explains why one rolling upgrade cannot reach the version `target`: it is a downgrade, or needs an intermediate
- * version.
- *
- * @param versions the versions of the nodes, at least one
- * @returns the reason, as a clause; `undefined` if one upgrade suffices, or if no upgrade path is known
+ * Explains, as a clause, why one rolling upgrade cannot take nodes from `versions` (at least one) to `target`. Returns
+ * `undefined` if one upgrade suffices, or if no upgrade path is known.
  */
 export function findSingleStepObstacle(versions: readonly string[], target: string): string | undefined {
   const newer = versions.find((version) => !matchesTarget(version, target) && isAtLeast(version, target))

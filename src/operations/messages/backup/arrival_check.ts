@@ -7,10 +7,7 @@ import {emptyVolume, sumVolumes, unknownVolume, type VhostState, type Volume} fr
 import {loadVhost} from '../../state/load.js'
 import {measureRisks} from '../../state/risks.js'
 
-/**
- * The starting point for tracing where restored messages may be dead-lettered: the queue that they are restored to, their
- * routing key, and the state of the virtual host.
- */
+/** The queue and the routing key of restored messages, from which their dead-letter route is traced. */
 interface Route {
   queue: string
   /** The routing key of the messages; `undefined` for any key. */
@@ -23,9 +20,8 @@ const findRisks = ({queue, routingKey, state}: Route, incoming: Incoming = unkno
   state.findQueue(queue) ? findArrivalRisks(state, queue, {...incoming, routingKey}) : []
 
 /**
- * Whether dead letters may reach a queue that `state` has not loaded. That can happen if a queue dead-letters to the
- * default exchange without a `dead-letter-routing-key`: each message then goes to the queue named by its own routing
- * key.
+ * Without a `dead-letter-routing-key`, the default exchange sends a dead letter to the queue that its own key names,
+ * which `state` may not have loaded.
  */
 const needsNamedQueue = (state: VhostState): boolean =>
   !state.facts.hasAllQueues &&
@@ -39,7 +35,6 @@ interface Hop {
   key: string | undefined
 }
 
-/** Lists the queues to which one queue may dead-letter messages directly. */
 function listNextHops(state: VhostState, {name, key}: Hop): Hop[] {
   if (!state.findQueue(name)) return []
   return state.possibleRetentions(name).flatMap((retention) => {
@@ -68,17 +63,13 @@ function listTargets({queue, routingKey, state}: Route): string[] {
   return [...targets]
 }
 
-/**
- * A group of messages that are restored to the same `queue`, and may be dead-lettered from it to the same queues
- * (`targets`). `volume` is their number and total size.
- */
+/** The messages that are restored to `queue`, and may be dead-lettered from it to the same `targets`. */
 interface Flow {
   queue: string
   targets: readonly string[]
   volume: Volume
 }
 
-/** Adds up the number and size of the restored messages for one queue and, separately, for all other queues. */
 function sumIncoming(flows: readonly Flow[], queue: string): Incoming {
   const own = flows.flatMap((flow) => (flow.queue === queue ? flow.volume : []))
   const others = flows.flatMap((flow) => (flow.queue === queue ? [] : flow.volume))
@@ -89,10 +80,7 @@ function sumIncoming(flows: readonly Flow[], queue: string): Incoming {
 export class ArrivalCheck {
   readonly #flows = new Map<string, Flow>()
   readonly #routes = new Map<string, Promise<Route>>()
-  /**
-   * Maps the name of a dead-letter queue to the sources that could overflow it. Each source (`Route`) is a queue that
-   * messages are restored to, and their routing key.
-   */
+  /** The routes that could overflow each dead-letter queue, by its name. */
   readonly #routesByTarget = new Map<string, Set<Route>>()
   readonly #client: HttpClient
   readonly #vhost: string
@@ -135,9 +123,8 @@ export class ArrivalCheck {
   }
 
   /**
-   * Finds how the restored messages counted so far may be lost in `route.queue` or its dead-letter queues. For length
-   * limits, every message restored to `route.queue` counts, whatever its routing key. For expiry (`message-ttl`), only
-   * messages that can reach a dead-letter queue of `route` count.
+   * Every message restored to `route.queue` counts towards length limits, whatever its routing key. Only those that can
+   * reach a dead-letter queue of `route` count towards expiry.
    */
   #findRisksSoFar(route: Route): Risk[] {
     const targets = new Set(listTargets(route))
@@ -150,11 +137,7 @@ export class ArrivalCheck {
     )
   }
 
-  /**
-   * Returns the data needed to trace the dead letters of `queue` (a `Route`), loading it on first use. `routingKey` is
-   * ignored unless the queue may lose expired messages. In that case a `Route` is cached per key, because the key may
-   * decide whether an expired message reaches a dead-letter queue.
-   */
+  /** The routing key matters only if the queue may lose expired messages. A `Route` is then cached for each key. */
   async #findRoute(queue: string, routingKey: string | undefined): Promise<Route> {
     const general = await getOrCompute(this.#routes, JSON.stringify([queue]), () => this.#load(queue))
     const dependsOnKey = findRisks(general).some((risk) => risk.cause === 'message-ttl' && !isExempt('move', risk))
@@ -166,12 +149,7 @@ export class ArrivalCheck {
     )
   }
 
-  /**
-   * Loads a queue, its dead-letter exchanges and queues, and the counts needed to tell whether they would lose messages.
-   *
-   * @param backlog the number and size of the messages in `queue` before the restore began. If known, it replaces the
-   *   broker's current figures, with which the messages restored so far would be counted twice.
-   */
+  /** @param backlog the contents of `queue` before the restore. The current figures would count messages twice. */
   async #load(queue: string, routingKey?: string, backlog = unknownVolume): Promise<Route> {
     const current = await loadVhost(this.#client, this.#vhost, {queues: routingKey ? [queue, routingKey] : [queue]})
     const loaded = backlog.messages === 'unknown' ? current : current.withFacts({volumes: new Map([[queue, backlog]])})

@@ -62,10 +62,6 @@ export async function backUpMessages(
   return drain.remainingCount
 }
 
-/**
- * Warns about messages that this command has saved but not removed from the queue. Either the queue dropped or
- * dead-lettered them at its delivery limit, or they may still be in it.
- */
 function warnOfDifferences(io: Io, {missedCount, exceededCount}: Drain, name: string): void {
   if (exceededCount > 0)
     io.warn(
@@ -77,10 +73,7 @@ function warnOfDifferences(io: Io, {missedCount, exceededCount}: Drain, name: st
     )
 }
 
-/**
- * Reports what was removed before a signal or an output failure ended the command. Stops the removal first, and writes
- * any messages that the output may have missed to a recovery file.
- */
+/** Stops the removal, reports its extent, and writes what the output may have missed to a recovery file. */
 async function reportInterruption({io, shutdown}: Context, drain: Drain, name: string, destination: string) {
   await drain.stop(shutdown.createInterruption())
   const recovered = await drain.recoveryBuffer.writeToFile()

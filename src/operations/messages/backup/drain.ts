@@ -25,10 +25,7 @@ export interface DrainOptions {
   savesToFile: boolean
   /** Returns the reason why a message must stay in the queue, or `undefined` if it may be removed. */
   findBlocker: (message: Received) => Promise<string | undefined>
-  /**
-   * Whether --allow-data-loss is given. If so, messages that cannot be peeked at safely are removed first and saved
-   * afterwards. This can happen in a queue that delays requeued messages, or puts them at its tail.
-   */
+  /** Whether messages may be removed first and saved afterwards, if a peek would delay them or put them at the tail. */
   isLossAllowed: boolean
   plan: PeekPlan
   peek: Peek
@@ -62,19 +59,14 @@ export class Drain {
   remainingCount: number | undefined
   /** The number of messages that were saved but not removed, for example because another consumer took them first. */
   missedCount = 0
-  /**
-   * How many of the `removed` messages the queue has dropped or dead-lettered itself, because reading them exceeded its
-   * delivery limit.
-   */
+  /** How many of the `removed` messages the queue has dropped or dead-lettered, because a peek exceeded its limit. */
   exceededCount = 0
   /** The messages that have left the queue and are not saved yet. */
   #unsaved: Received[] = []
-  /** Whether messages are removed first and saved afterwards, which needs --allow-data-loss. */
   #removesFirst: boolean
   /** The number of messages that are saved but not yet removed, by fingerprint. */
   readonly #pendingRemoval = new Map<string, number>()
   readonly recoveryBuffer = new RecoveryBuffer()
-  /** The latest HTTP request that removes messages from the queue. `stop` waits for it. */
   #removalRequest: Promise<Received[]> | undefined
   #interruption: AlreadyReported | undefined
   readonly #client: HttpClient
@@ -89,7 +81,6 @@ export class Drain {
     this.#removesFirst = isLossAllowed && (isPeekUseless || findPeekDelay(plan, count) !== undefined)
   }
 
-  /** The number of messages that are still to be removed. */
   get #wantedCount(): number {
     return this.#options.count - this.removed
   }
@@ -132,11 +123,8 @@ export class Drain {
   }
 
   /**
-   * Fetches and requeues the next messages, so that they can be saved before they are removed.
-   *
-   * @returns `'too large'` if the response exceeds the size limit, so that fewer must be requested; `undefined` if the
-   *   caller should remove messages first and save them afterwards, because the queue reorders peeked messages and
-   *   --allow-data-loss is given
+   * @returns `'too large'` if fewer messages must be requested; `undefined` if the queue reorders peeked messages, and
+   *   the caller may remove them first
    */
   async #peek(count: number): Promise<PeekResult | 'too large' | undefined> {
     const {isChunked, isLossAllowed, plan} = this.#options
@@ -154,11 +142,8 @@ export class Drain {
   }
 
   /**
-   * Selects the peeked messages to save and remove. Normally that is all of them, in their original order.
-   *
-   * If `DrainOptions.findBlocker` says that a message must stay in the queue, only the messages before it are selected.
-   * If `PeekPlan.reorders` is `requeued` or `all`, none are, because a removal might then take the message that must
-   * stay.
+   * Selects the messages before the first one that must stay. In a queue that shuffles them or requeues at its tail, it
+   * then selects none, because a removal might take that one.
    *
    * @param firstSeen the original position of each reordered message, by content hash
    */
@@ -175,14 +160,11 @@ export class Drain {
   }
 
   /**
-   * Peeks at the messages at the head of the queue, which the next removal will take.
-   *
-   * A quorum queue may reorder its redelivered messages on each peek, so a removal could take others than those just
-   * seen. In that case, the peek is repeated with twice the count until it covers all redelivered messages.
+   * A quorum queue may reorder its redelivered messages on each peek, so that a removal takes others. The peek is then
+   * repeated with twice the count until it covers them all.
    *
    * @param firstSeen is filled with the original position of each reordered message, by content hash
-   * @returns `undefined` if the queue has more redelivered messages than are to be removed, or than one request may
-   *   safely requeue
+   * @returns `undefined` if more are redelivered than are to be removed, or than one request may safely requeue
    */
   async #peekAtHead(initialCount: number, firstSeen: Map<string, number>): Promise<Received[] | undefined> {
     const {reorders, maxCount} = this.#options.plan
@@ -202,11 +184,7 @@ export class Drain {
     return peeked
   }
 
-  /**
-   * Peeks at all messages of a queue that requeues at its tail.
-   *
-   * @returns `undefined` if the queue has more messages than are to be removed, or than `maxWholeQueue`
-   */
+  /** @returns `undefined` if the queue has more messages than are to be removed, or than `maxWholeQueue` */
   async #peekAtWholeQueue(): Promise<Received[] | undefined> {
     const [head] = await this.#fetchAndRequeue(1)
     if (!head?.message_count) return head ? [head] : []
@@ -220,9 +198,8 @@ export class Drain {
   }
 
   /**
-   * Fetches and requeues messages, and returns those that are back in the queue. Requeueing can push a message over the
-   * queue's delivery limit. Such a message leaves the queue, so it is recorded as removed instead of being returned.
-   * From RabbitMQ 4.3, this cannot be detected, and all fetched messages are returned.
+   * Returns the messages that are back in the queue, and records those that exceeded its delivery limit as removed.
+   * From RabbitMQ 4.3, that cannot be detected, and all are returned.
    */
   async #fetchAndRequeue(maxCount: number): Promise<Received[]> {
     const {plan, peek, isChunked} = this.#options
@@ -242,10 +219,7 @@ export class Drain {
     return []
   }
 
-  /**
-   * Saves the messages that have left the queue without being saved (`#unsaved`), and those about to be removed
-   * (`chunk`). A message of `chunk` that was saved after an earlier peek is not saved again.
-   */
+  /** Saves `#unsaved` and the `chunk` about to be removed, except what was saved after an earlier peek. */
   async #save(chunk: readonly Received[]): Promise<void> {
     const alreadySaved = new Map(this.#pendingRemoval)
     const upcoming = chunk.filter((message) => !decrement(alreadySaved, fingerprintMessage(message)))
@@ -282,12 +256,7 @@ export class Drain {
     this.missedCount = [...this.#pendingRemoval.values()].reduce((sum, count) => sum + count, 0)
   }
 
-  /**
-   * Checks that the messages in `exceeded` could be restored from their saved copies. The queue has dropped or dead-lettered
-   * them, because peeking at them exceeded its delivery limit.
-   *
-   * @throws ToolError (3) if `findBlocker` reports that one of them could not be republished intact
-   */
+  /** @throws ToolError (3) if a message that has exceeded the delivery limit could not be republished intact */
   async #assertRestorable(exceeded: Iterable<Received>): Promise<void> {
     const {name, findBlocker} = this.#options
     for (const message of exceeded)
@@ -298,11 +267,7 @@ export class Drain {
         )
   }
 
-  /**
-   * Returns a sentence to append to an error, with a leading space, about the side effect of peeking at the queue: either
-   * each peek counts toward the delivery limit, or the first message may be at the tail. Returns '' if there is no such
-   * effect.
-   */
+  /** Returns a sentence on the side effect of the peek, with a leading space, or '' if it had none. */
   #describeAttempt(): string {
     const {risk, uncounted, limit, reorders} = this.#options.plan
     if (risk && uncounted === 0) return ` Each attempt counts toward the delivery limit of ${limit}.`
@@ -316,17 +281,12 @@ export class Drain {
   }
 }
 
-/**
- * Returns the error text for a quorum queue that reorders peeked messages, so that the messages removed
- * next would not be those that were just saved.
- */
 function describeReordering({name, plan: {reorders, maxCount}}: DrainOptions): string {
   const max = reorders === 'all' ? maxWholeQueue : maxCount
   const limit = Number.isFinite(max) ? ` (at most ${max})` : ''
   return `the quorum queue '${name}' reorders ${reorders === 'all' ? 'its' : 'redelivered'} messages, so --count must cover them all${limit}. To remove one, see 'rmqctl help guides/messages'.`
 }
 
-/** Doubles the chunk size up to `chunkLimits`, assuming that later messages are no larger than those of this chunk. */
 function nextChunkSize(chunkSize: number, chunk: readonly Received[]): number {
   const maxPayloadLength = Math.max(...chunk.map(({payload}) => payload.length), 1)
   return Math.max(1, Math.min(2 * chunkSize, chunkLimits.messages, Math.floor(chunkLimits.bytes / maxPayloadLength)))

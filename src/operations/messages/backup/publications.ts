@@ -16,10 +16,7 @@ export class Publications {
   readonly errors: unknown[] = []
   readonly #limit: number
   readonly #inFlight = new Set<Promise<void>>()
-  /**
-   * The file line numbers of the messages whose publish began but is unconfirmed, in ascending order, and whether the broker
-   * may have received each.
-   */
+  /** The line numbers of the unconfirmed messages, in ascending order, and whether the broker may have each. */
   readonly #unconfirmed = new Map<number, boolean>()
   readonly #pendingLines = new Set<number>()
   #lastLine = 0
@@ -63,7 +60,6 @@ export class Publications {
     this.#pendingLines.delete(line)
   }
 
-  /** Waits for the messages in flight. */
   async settle(): Promise<void> {
     await Promise.all(this.#inFlight)
   }
@@ -81,10 +77,7 @@ export class Publications {
     if (!isSending()) for (const line of this.#pendingLines) this.#unconfirmed.set(line, false)
   }
 
-  /**
-   * Says what was published, such as `12 messages were published, up to line 24 except lines 20, 22`. `caveat` names
-   * any other lines that the broker may have received.
-   */
+  /** Says what was published, such as `12 messages were published, up to line 24 except lines 20, 22`. */
   get summary(): string {
     const text = `${pluralize(this.count, 'message')} ${this.count === 1 ? 'was' : 'were'} published`
     if (this.#lastLine === 0) return text
@@ -98,11 +91,7 @@ export class Publications {
     return lines.length > 0 ? ` The broker may also have received ${formatLines(lines)}.` : ''
   }
 
-  /**
-   * Returns the progress line, such as `200 of 1000 messages published, about 40 seconds left`.
-   *
-   * @param total the number of messages, if known
-   */
+  /** Returns the progress line, such as `200 of 1000 messages published, about 40 seconds left`. */
   describeProgress(total: number | undefined): string {
     const {count} = this
     if (count === 0) return ''

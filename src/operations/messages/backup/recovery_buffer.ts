@@ -6,10 +6,7 @@ import type {ReceivedMessage} from '../../../client/api/messages/index.js'
 import {stringify} from '../../../lib/json.js'
 import {isStdoutPiped} from '../../../output/signals.js'
 
-/**
- * How many characters of printed payloads are kept for recovery if stdout is a pipe, because the pipe or its reader may still
- * be buffering them. A reader that forwards its input may buffer megabytes.
- */
+/** How many printed characters are kept if stdout is a pipe, whose reader may buffer megabytes. */
 const maxBufferedChars = 16_000_000
 
 /**
@@ -27,10 +24,7 @@ export class RecoveryBuffer {
     this.#messages = []
   }
 
-  /**
-   * Empties the buffer after its messages have been printed. If stdout is a pipe, the newest messages stay (about
-   * `maxBufferedChars` of payload), because the program that reads the pipe may not have stored them yet.
-   */
+  /** Empties the buffer after printing. For a pipe, the newest messages stay, which its reader may not have stored. */
   trim(): void {
     let remainingChars = isStdoutPiped() ? maxBufferedChars : 0
     let startIndex = this.#messages.length

@@ -18,19 +18,18 @@ import {declareLastingExchange, warnOfDeniedConsumers} from '../lasting_exchange
 import {ArrivalCheck} from './arrival_check.js'
 
 /**
- * Publishes messages back to their original queues, with their routing keys. No other queue receives a copy: the original
- * exchange is used only if it routes nowhere else, and the exchange `QUEUE.rmqctl` otherwise.
+ * Publishes messages back to their original queues, with their routing keys. No other queue receives a copy: the
+ * original exchange is used only if it routes nowhere else, and the lasting exchange otherwise.
  */
 export class MessageRestorer {
-  /** Caches the exchange through which messages are restored, keyed by their original exchange and queue (`originKey`). */
+  /** The exchange through which messages are restored, by `originKey`. */
   readonly #exchangesByOrigin = new Map<string, Promise<string>>()
-  /** By queue name, the exchange (`QUEUE.rmqctl`) for messages that cannot be restored through their original exchange. */
+  /** The lasting exchanges by queue, for messages that cannot use their original exchange. */
   readonly #exchangesByQueue = new Map<string, Promise<string>>()
-  /** The names of the exchanges (`QUEUE.rmqctl`) that the restore has declared or reused. */
   readonly #lastingExchanges = new Set<string>()
   #arrivals: ArrivalCheck
   readonly #statesByExchange = new Map<string, Promise<VhostState>>()
-  /** The messages that have passed `assertKept` but whose publish is not confirmed yet, each with the queue to restore it to. */
+  /** The messages that have passed `assertKept` and are not confirmed yet, each with its queue. */
   readonly #unconfirmed = new Map<messages.Message, string | undefined>()
   readonly #checkLock = new Mutex()
   readonly #publisher: HttpClient
@@ -128,11 +127,7 @@ export class MessageRestorer {
     if (reason) throw new ToolError(`${reason}. To publish anyway, add --allow-data-loss.`, 'differs')
   }
 
-  /**
-   * Publishes a message to an exchange.
-   *
-   * @returns whether the message was routed to a queue; `false` if the exchange does not exist
-   */
+  /** @returns whether the message was routed to a queue; `false` if the exchange does not exist */
   async #send(message: messages.Message, exchange: string): Promise<boolean> {
     try {
       return await messages.publish(this.#publisher, this.#vhost, {...message, exchange})
@@ -180,7 +175,6 @@ export class MessageRestorer {
   }
 }
 
-/** Lists the routing keys of a message, including those in its `CC` and `BCC` headers. */
 function listKeys(message: messages.Message): string[] {
   const {CC = [], BCC = []} = getProperties(message).headers ?? {}
   return [message.routing_key, CC, BCC].flat().map(String)

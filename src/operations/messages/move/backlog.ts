@@ -8,24 +8,18 @@ import {peekAtQuorumQueue} from './peek_all.js'
 
 /** The message counts of a source before a move. */
 export interface Backlog extends QueueDepth {
-  /**
-   * The `clock.now()` time at which counting the source began. Any later count of the destination queue is fresh enough to
-   * check whether the messages fit.
-   */
+  /** The `clock.now()` time at which counting began. Any later count of the destination is fresh enough. */
   since: number
-  /** Whether the counts are those of a quorum queue's last refresh, so that a client may have taken messages since. */
+  /** Whether the counts are those of the last tick, so that a client may have taken messages since. */
   isStale?: boolean
 }
 
 /**
- * Counts the messages in the source queue of a move. A quorum queue refreshes its counts only every few seconds, so
- * this normally waits for a refresh. Warns of delayed messages that the move will leave behind.
+ * Counts the messages in the source of a move, and warns of delayed ones that the move will leave behind.
  *
- * A move that temporarily raises the queue's delivery limit waits for a refresh when it ends, so the next move finds
- * current counts. For such a move, the wait at the start is skipped in two cases:
- *
- * - The queue already reports at least `wanted` ready messages.
- * - It reports one message, and a peek finds one. Peeking marks messages as redelivered, so it is not used for more.
+ * For a quorum queue, it normally waits for a tick. A move that raises the delivery limit waits for one at its end, so
+ * it skips this wait if the queue reports at least `wanted` ready messages, or reports one and a peek finds one. A peek
+ * marks messages as redelivered, so it is not used for more.
  *
  * @param wanted the number of messages to move; `Infinity` for all
  * @throws ToolError as `fetchDepth` does

@@ -19,9 +19,8 @@ export interface Cancellation {
 }
 
 /**
- * Runs a move of messages so that a termination signal or --timeout can cancel it safely: the running shovel normally
- * finishes its chunk, and no further one starts. `move` gets a client without a deadline, so that it can still monitor
- * that shovel after --timeout.
+ * Runs a move so that a signal or --timeout can cancel it safely: the running shovel normally finishes its chunk, and
+ * no further one starts. `move` gets a client without a deadline, so that it can watch that shovel after --timeout.
  */
 export async function withCancellation<T>(
   {io, shutdown, signal}: Context,

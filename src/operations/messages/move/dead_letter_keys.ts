@@ -15,13 +15,9 @@ import {maxPeekedMessages, peekAll} from './peek_all.js'
 
 interface KeyedMove {
   source: ResourceRef & {type: string}
-  /** The number of messages to move. */
   total: number
   filter?: HeaderFilter | undefined
-  /**
-   * The routing key that all moved messages get. Without it, their keys are read from the messages or inferred from the
-   * source.
-   */
+  /** The routing key that replaces those of the moved messages. */
   routingKey?: string | undefined
 }
 
@@ -29,13 +25,11 @@ interface KeyedMove {
 interface KeyedRoute {
   queue: string
   exchange: string
-  /** The names of the queues to which the dead-letter exchange can route messages. */
   targets: ReadonlySet<string>
   isRouted: (messages: Messages) => Promise<boolean>
   /**
-   * Whether the dead-letter exchange has a route for the routing key that equals the name of `queue`. If so, the queue
-   * probably expects messages from the default exchange, since those have the queue's name as their key. False if the
-   * dead-letter exchange is itself the default exchange.
+   * Whether a named dead-letter exchange routes the name of `queue`, which then probably expects messages from the
+   * default exchange.
    */
   isKeyedByName: boolean
 }
@@ -88,11 +82,8 @@ async function fetchKeyedRoute(client: HttpClient, state: VhostState, queue: str
 }
 
 /**
- * Finds the routing keys that moved messages will have, by peeking at the source queue unless `routingKey` replaces
- * them.
- *
- * @returns the keys found (`known`). If some messages could not be read, `bound` has the binding keys of the source
- *   queue, as a guess at their routing keys.
+ * @returns the routing keys of the moved messages (`known`). If some messages could not be read, `bound` has the
+ *   binding keys of the source as a guess.
  */
 async function fetchSourceKeys(
   client: HttpClient,
@@ -105,7 +96,6 @@ async function fetchSourceKeys(
   return peeked && total <= maxPeekedMessages ? {known} : {known, bound: await listBoundMessages(client, source)}
 }
 
-/** Returns, for each binding of the queue `source`, the routing key or topic pattern of the messages that arrive through it. */
 async function listBoundMessages(client: HttpClient, source: ResourceRef): Promise<Messages[]> {
   const attached = await bindings.listAttached(client, {...source, kind: 'queue'})
   const byExchange = groupBy(attached, (binding) => binding.source)

@@ -36,20 +36,13 @@ type SourceQueue = Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>
 export interface DeliveryLimitPlan {
   /** A copy of the queue's policy that raises the limit or suspends delayed retry, and applies to this queue only. */
   temporaryPolicy?: NamedPolicy
-  /**
-   * Set if rmqctl cannot raise the source queue's delivery limit, so that the queue may drop or dead-letter messages
-   * that the move requeues.
-   */
+  /** Set if rmqctl cannot raise the limit, so that the queue may drop or dead-letter requeued messages. */
   risk?: Risk
   /** The queue's delayed retry, unless `temporaryPolicy` suspends it. */
   retryDelay?: RetryDelay | undefined
 }
 
-/**
- * Returns the `DeliveryLimitPlan` for a queue whose delivery limit cannot be raised. It holds only the risk of loss.
- *
- * @param reason completes the text "may drop requeued messages at its delivery limit, …"
- */
+/** Returns the plan for a limit that cannot be raised. `reason` completes "may drop … at its delivery limit, ". */
 export const toRiskyPlan = ({vhost, name}: ResourceRef, reason: string): DeliveryLimitPlan => ({
   risk: toRisk(
     {kind: 'queue', vhost, name},
@@ -57,19 +50,15 @@ export const toRiskyPlan = ({vhost, name}: ResourceRef, reason: string): Deliver
   ),
 })
 
-/**
- * Returns the policies that may apply to a queue once `added` are set. Ignores the temporary policies of moves out of the
- * queue, which can be deleted at any time.
- */
+/** The temporary policies of moves are ignored, because they can be deleted at any time. */
 function resolvePolicies(queue: SourceQueue, rules: PolicyRules, added: readonly NamedPolicy[] = []) {
   const permanent = rules.policies.filter((policy) => !toMoveNamePattern(queue).test(policy.name))
   return resolvePossiblePolicies({queue: queue.name, type: queue.type}, {...rules, policies: [...permanent, ...added]})
 }
 
 /**
- * Returns the limits and dead-letter settings that a queue has without the temporary policy that a move sets on it.
- * There is one result for each policy that may apply. The queue's `effective_policy_definition` is not used, because it
- * lags by up to one statistics interval.
+ * Returns the limits and dead-letter settings of a queue without the temporary policy of a move: one result for each
+ * policy that may apply. `effective_policy_definition` is not used, because it lags behind with the statistics.
  *
  * @param added policies to regard as set
  */
@@ -120,9 +109,8 @@ export async function planDeliveryLimit(client: HttpClient, queue: SourceQueue):
 }
 
 /**
- * Determines from the given policies whether a quorum queue has a delivery limit, which the requeues of a move could
- * exceed. Returns `{}` if not, a `temporaryPolicy` that raises the limit, or a `risk` of message loss if no policy can
- * raise it or it is uncertain which policy applies.
+ * Returns `{}` if a quorum queue has no delivery limit, a `temporaryPolicy` that raises it, or a `risk` if no policy
+ * can raise it or it is uncertain which policy applies.
  */
 export function toDeliveryLimitPlan(queue: SourceQueue, rules: PolicyRules): DeliveryLimitPlan {
   const isLimited = (retention: Retention) => retention.limit('delivery-limit') < raisedLimit
@@ -162,7 +150,7 @@ export function assertNoRetryDelay({vhost, name}: ResourceRef, rules: PolicyRule
 export const findRetryDelay = (retentions: readonly Retention[]) =>
   retentions.find((each) => each.retryDelay)?.retryDelay
 
-/** Copies a queue's policy with a raised delivery limit and `overrides`. Returns `undefined` if several policies may apply. */
+/** @returns `undefined` if several policies may apply */
 function copyPolicy(queue: SourceQueue, rules: PolicyRules, overrides: JsonObject = {}): NamedPolicy | undefined {
   const [policy, ...alternatives] = new Set(resolvePolicies(queue, rules).map((candidate) => candidate.policy))
   if (alternatives.length > 0) return undefined
@@ -194,10 +182,7 @@ export async function raiseDeliveryLimit(client: HttpClient, {temporaryPolicy}: 
       await clearTemporaryPolicy(client, {temporaryPolicy: abandoned})
 }
 
-/**
- * Deletes the temporary policy that raises the delivery limit of the queue `source`. Does nothing if the shovel
- * `shovelName` still exists, because it may yet requeue messages.
- */
+/** Deletes the temporary policy of `source`, unless the shovel still exists and may yet requeue messages. */
 export async function restoreDeliveryLimit(
   client: HttpClient,
   source: ResourceRef & DeliveryLimitPlan,

@@ -20,11 +20,8 @@ import {waitForEarlierShovel} from './shovel.js'
 import {createStagingError, rollBackStaging, type Staging, selectExisting, toStagingPrefix} from './staging_queues.js'
 
 /**
- * How long another message move out of the same queue must have no shovel before it is considered ended. One poll is
- * not enough, because it can miss a short-lived shovel.
- *
- * The longer `withCounts` applies if the source is a quorum queue, or if the move is returning messages from its
- * staging queues. Such a move may wait for two refreshes of the message counts before it starts its next shovel.
+ * How long another move must have no shovel to count as ended; one poll can miss a short-lived shovel. With a quorum
+ * source, or while it returns staged messages, a move may wait two ticks between shovels (`withCounts`).
  */
 const quietPeriodsMs = {default: 6000, withCounts: 15_000}
 
@@ -32,7 +29,6 @@ type Source = ResourceRef & {type: string}
 
 const maxAttempts = 20
 
-/** The longest random delay before a move starts again, after it has found another move out of the same queue. */
 const maxBackoffMs = 500
 
 /**
@@ -66,11 +62,10 @@ export async function runAfterEarlierMoves<T>(
 }
 
 /**
- * Checks that no other message move out of `source` is in progress. Call it if the queue looks empty: another move may
- * be holding its messages in temporary queues, and `TemporaryRoute` checks for other moves only if there is something
- * to move.
+ * Checks that no other move may have staged the messages of a `source` that looks empty. `TemporaryRoute` looks for
+ * other moves only if there is something to move.
  *
- * @throws CompetingMoveError if the temporary exchange of another move out of the queue exists
+ * @throws CompetingMoveError
  */
 export async function assertNoOtherMove(client: HttpClient, source: ResourceRef): Promise<void> {
   const names = await exchanges.listNamesByPrefix(client, source.vhost, movePrefix)
@@ -78,14 +73,10 @@ export async function assertNoOtherMove(client: HttpClient, source: ResourceRef)
 }
 
 /**
- * Cleans up after earlier message moves out of `source`, whose shovels would otherwise compete for messages or wait for
- * more forever. Waits for those moves to end, returns the messages in their staging queues to `source`, and deletes
- * their temporary objects. If an earlier rmqctl process was only suspended and resumes, it fails before it starts
- * another shovel; see `TemporaryRoute.assertOpen`.
+ * The shovels of earlier moves would compete for messages, or wait for more forever. A process that was only suspended
+ * fails before it starts another shovel; see `TemporaryRoute.assertOpen`.
  *
- * @returns an error (3) if staged messages could not be returned. The caller should throw it only after its own move,
- *   which may make room for them in `source`.
- * @throws ToolError as `waitForEarlierShovel` does
+ * @returns an error (3) if staged messages could not be returned. The caller's own move may make room for them.
  */
 async function finishEarlierMoves(client: HttpClient, source: Source): Promise<ToolError | undefined> {
   const moveNames = await waitForMoves(client, source)
@@ -109,10 +100,6 @@ async function listLeftovers(client: HttpClient, vhost: string, isSelected: (nam
   }
 }
 
-/**
- * Finds the running or interrupted message moves out of `source`, by their temporary objects on the broker. Returns the
- * names of the moves, their shovels, and whether one is returning staged messages to `source` (`isRollingBack`).
- */
 async function findMoves(client: HttpClient, source: ResourceRef) {
   const pattern = toMoveNamePattern(source)
   const [found, allShovels] = await Promise.all([
@@ -128,11 +115,7 @@ async function findMoves(client: HttpClient, source: ResourceRef) {
   return {names: [...new Set(objects.map(toMoveName))], shovels, isRollingBack}
 }
 
-/**
- * Waits until the other moves out of a queue have cleaned up, or have run no shovel for several seconds.
- *
- * @returns the names of the moves that have left objects behind
- */
+/** @returns the names of the moves that have left objects behind */
 async function waitForMoves(client: HttpClient, source: Source): Promise<string[]> {
   const seen = new Set<string>()
   let activeAt = clock.now()
@@ -167,11 +150,6 @@ async function waitForMoveShovel(client: HttpClient, source: ResourceRef, {name,
   })
 }
 
-/**
- * Deletes the temporary objects of a killed move, and returns its staged messages to the source.
- *
- * @returns an error if its staging queues could not be emptied or deleted, for example because the source is full
- */
 async function removeLeftovers(client: HttpClient, source: ResourceRef, moveName: string) {
   const {vhost} = source
   const leftovers = await listLeftovers(client, vhost, (name) => name.startsWith(moveName))
@@ -195,9 +173,6 @@ async function removeLeftovers(client: HttpClient, source: ResourceRef, moveName
 }
 
 /**
- * Returns the messages that a killed move has left in its temporary staging queues to the source queue, and deletes the
- * staging queues.
- *
  * @param action the operation on a staging queue that the killed move may have left half done
  * @returns an error if the staging queues could not be emptied or deleted, for example because the source is full
  */

@@ -1,10 +1,7 @@
 import {ToolError} from '../../../lib/errors.js'
 import type {ResourceRef} from '../../state/counts.js'
 
-/**
- * Thrown (exit code 3) if rmqctl stops monitoring a shovel, because the broker is unavailable or refuses the
- * credentials. The shovel is left in place, and may go on moving messages.
- */
+/** Thrown (3) if the broker is unavailable or refuses the credentials, and a shovel may go on moving messages. */
 export class MoveInProgressError extends ToolError {}
 
 /** Thrown (exit code 75), before anything is moved, if another move out of the same queue has started at the same time. */
@@ -14,17 +11,14 @@ export class CompetingMoveError extends ToolError {
   }
 }
 
-/** Thrown if messages may remain in the temporary staging queues of a move. */
+/** Thrown if messages may remain in staging queues. */
 export class StagedMessagesError extends ToolError {}
 
 /** Creates the error (2) for a move that may lose messages, and so needs --allow-data-loss. */
 export const dataLossError = (reason: string) =>
   new ToolError(`nothing was moved: ${reason}. To move the messages anyway, add --allow-data-loss.`, 'differs')
 
-/**
- * Runs a move and then closes its route. Leaves the route open after a `MoveInProgressError`, because the shovel still
- * needs it.
- */
+/** Runs a move and closes its route, except after a `MoveInProgressError`, when the shovel still needs it. */
 export async function withRouteCleanup<T>(route: {close: () => Promise<void>}, run: () => Promise<T>): Promise<T> {
   const result = await run().catch(async (error) => {
     if (error instanceof MoveInProgressError) throw error

@@ -35,10 +35,7 @@ export const selectMessages = (messages: readonly ReceivedMessage[], filter: Hea
     return [...filter].every(([name, values]) => values.some((value) => isSameJson(headers[name], value)))
   })
 
-/**
- * The least that a --header filter is assumed to match: one empty message. The capacity checks before a move use this,
- * because the real number and size are known only after filtering.
- */
+/** What the checks before a move assume that --header selects, because the real volume is known only afterwards. */
 export const smallestSelection = {messages: 1, bytes: 0}
 
 /**

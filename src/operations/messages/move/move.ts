@@ -28,7 +28,7 @@ export const moveRequirements = {
   publishes: true,
 } as const satisfies Requirements
 
-/** The requirements of a move that sorts messages by header: `moveRequirements`, and bindings that can match `x-` headers. */
+/** The requirements of a move that sorts messages by header. */
 export const sortingRequirements: Requirements = {
   ...moveRequirements,
   features: ['matchingOfXHeaders', ...moveRequirements.features],
@@ -41,7 +41,6 @@ export interface MoveOptions {
   queue?: MoveDestination
   /** Not set if the route checks each delivery itself. */
   checks?: DestinationChecks
-  /** The number of messages to move. */
   total: number
   /** The message counts of the source queue from `countBacklog`. They may be outdated when the first shovel starts. */
   backlog: Backlog
@@ -61,16 +60,12 @@ export const createResult = (total: number): MoveResult => ({
   wasDisrupted: false,
 })
 
-/**
- * The most messages that one shovel of a move normally transfers; Ctrl-C lets the current shovel finish. A shovel that
- * restarts after a node or connection failure resets its count, so it may move up to this many extra messages.
- */
+/** A shovel that restarts after a failure resets its count, so it may move up to this many extra messages. */
 const defaultChunkSize = 1000
 
 /**
- * Whether the source queue may miss a shovel's last acknowledgements, and requeue messages that were already moved.
- * This can happen to a classic queue on a different node from the shovel (seen on 3.13.7 and 4.2.5). Each shovel moves
- * a fixed number of messages, so the next one would move these duplicates and leave other messages behind.
+ * A classic queue on another node than the shovel may miss its last acknowledgements, and requeue moved messages (seen
+ * on 3.13.7 and 4.2.5). The next shovel would move these duplicates, and leave other messages behind.
  */
 const mayMissAcknowledgements = async (client: HttpClient, {type}: MoveSource): Promise<boolean> =>
   type === 'classic' && ((await countNodes(client)) ?? 1) > 1
@@ -106,9 +101,7 @@ function explainFailure(error: unknown, {moved, total}: MoveResult): unknown {
   return new ToolError(message, 'partial', {cause: error})
 }
 
-/** A batch of messages that one shovel moves. */
 interface Chunk {
-  /** The number of messages to move. */
   size: number
   /** Whether an interruption deletes the shovel, instead of waiting for its end. */
   isCancellable: boolean
@@ -116,14 +109,10 @@ interface Chunk {
 
 interface ChunkResult {
   outcome: ShovelOutcome
-  /**
-   * The number of messages that the shovel has taken from the source; an estimate if it was cancelled. If it was
-   * starved or disrupted, this is still the size of the chunk.
-   */
+  /** An estimate if the shovel was cancelled, and the size of the chunk if it was starved or disrupted. */
   moved: number
 }
 
-/** One move of messages out of a queue: runs a shovel for each chunk, and keeps count of the result. */
 class Move {
   readonly result: MoveResult
   readonly shovelName: string
@@ -160,10 +149,8 @@ class Move {
   }
 
   /**
-   * Whether the destination's capacity must be checked again, because a concurrent move from the same source queue may
-   * have used it up. True if the source's message count has changed. The count of a quorum queue lags and may hide such
-   * a move, so this is also true for any quorum queue, unless this move raises its delivery limit with a temporary
-   * policy.
+   * Whether a concurrent move out of the source may have used up the capacity of the destination. The lagging count of
+   * a quorum queue can hide such a move, unless moves raise its delivery limit.
    */
   get #mayHaveBeenOvertaken(): boolean {
     const {source, backlog} = this.options
@@ -196,19 +183,12 @@ class Move {
     }
   }
 
-  /** Whether all messages are moved, the source has run empty, or staged messages could not be delivered. */
   get #isFinished(): boolean {
     const {moved, total, isStarved, isBlocked = false} = this.result
     return moved >= total || isStarved || isBlocked
   }
 
-  /**
-   * Decides how many messages one shovel may move, normally `defaultChunkSize`. A single shovel may move all messages
-   * in two cases:
-   * - The source has a delivery limit or delayed retry that no policy can lift. Each shovel requeues the extra messages
-   *   that it has prefetched, which counts towards that limit and delays them.
-   * - Each shovel may leave duplicates in the source; see `mayMissAcknowledgements`.
-   */
+  /** One shovel moves all messages if each further one could drop, delay or duplicate some. */
   async #planLargestChunk(): Promise<Chunk> {
     const {source} = this.options
     const {total} = this.result
@@ -259,10 +239,7 @@ class Move {
     this.#capacity -= size
   }
 
-  /**
-   * Subtracts rejected messages from `result.moved`, and sets `result.rejected`. A shovel counts such
-   * messages as moved, although they are back in the source queue.
-   */
+  /** A shovel counts rejected messages as moved, although they are back in the source. */
   async #countRejected(): Promise<void> {
     const {result, options} = this
     const {source, queue, signal} = options
@@ -275,10 +252,7 @@ class Move {
   }
 }
 
-/**
- * Warns if a classic source queue in a cluster holds more than `expectedCount` messages after a move. The extra ones are
- * either newly published, or were moved and also requeued because the queue missed the shovel's acknowledgements.
- */
+/** Surplus messages are either new, or duplicates whose acknowledgements the source has missed. */
 async function warnOfSurplus(client: HttpClient, io: Io, source: MoveSource, expectedCount: number): Promise<void> {
   const surplus = (await fetchDepth(client, source)).messages - expectedCount
   if (surplus > 0 && (await mayMissAcknowledgements(client, source)))
@@ -288,11 +262,9 @@ async function warnOfSurplus(client: HttpClient, io: Io, source: MoveSource, exp
 }
 
 /**
- * Checks after a chunk that the destination is available. A queue that goes down rejects messages, which the
- * shovel requeues in the source but counts as moved.
+ * A queue that goes down rejects messages, which the shovel requeues in the source but counts as moved.
  *
  * @param moved the number of messages moved before the last shovel started
- * @throws ToolError (3) if it is unavailable
  */
 async function assertStillAvailable(client: HttpClient, source: MoveSource, queue: MoveDestination, moved: number) {
   await assertAvailable(client, queue.vhost, [queue.name]).catch((error) => {

@@ -12,34 +12,24 @@ import {isRmqctlObject} from '../../temporary.js'
  */
 export const evidenceKinds = ['death', 'nservicebus', 'masstransit', 'spring', 'earlier-death', 'first-death'] as const
 
-/** The queue in which a message has failed. */
 export interface Origin {
-  /**
-   * The queue in which the message has failed. `undefined` if the message cannot return there: the queue is ambiguous,
-   * missing, exclusive, a stream, one of rmqctl's own, or the queue being emptied.
-   */
+  /** `undefined` if the origin is ambiguous, missing, exclusive, a stream, one of rmqctl's own, or the source. */
   queue: string | undefined
   evidence: (typeof evidenceKinds)[number]
-  /** The message headers that identify the queue in which the message has failed. */
+  /** The headers that identify the origin. */
   headers: JsonObject
 }
 
 /**
- * Finds the queue in which each message of a dead-letter or error queue has failed (its origin). A publisher can forge any
- * header, so only queues in the same virtual host are accepted, and never streams, exclusive queues or rmqctl's own.
+ * Finds the origin of each message in a dead-letter or error queue. A publisher can forge any header, so only queues in
+ * the same virtual host are accepted, and never streams, exclusive queues or rmqctl's own.
  *
  * @see https://www.rabbitmq.com/docs/dlx#effects
  */
 export class Origins {
-  /**
-   * The possible origins that dead-letter to the queue being emptied. Shared delay queues are omitted, because messages
-   * only wait in them and do not fail there. A queue counts as a shared delay queue if it has a `message-ttl` and
-   * several dead-letter queues.
-   */
+  /** The possible origins that dead-letter to the source, except shared delay queues, in which messages only wait. */
   readonly deadLettering: readonly string[]
-  /**
-   * The likely queues of origin: those that dead-letter to the source, and `orders` if the source is named `orders_error`.
-   */
+  /** The likely origins: those that dead-letter to the source, and `orders` for the source `orders_error`. */
   readonly expected: readonly string[]
   readonly #state: VhostState
   readonly #source: string
@@ -56,17 +46,10 @@ export class Origins {
 
   deadLettersHere = (queue: string): boolean => this.#listDeadLetterQueues(queue).includes(this.#source)
 
-  /**
-   * Whether failed messages may be sent back to `queue` without the user's confirmation. For `orders`, that is so if
-   * the queue being emptied receives the dead letters of `orders`, or is named `orders_error`.
-   */
+  /** Whether messages may be sent back to `queue` without the user's confirmation. */
   isTrusted = (queue: string): boolean => this.deadLettersHere(queue) || this.expected.includes(queue)
 
-  /**
-   * Finds the queue in which a message has failed, from its most reliable header.
-   *
-   * @returns `undefined` if no header names one
-   */
+  /** Finds the origin of a message by its most reliable header, or returns `undefined` if no header names one. */
   find(headers: JsonObject): Origin | undefined {
     const read = (name: string) => (typeof headers[name] === 'string' ? headers[name] : undefined)
     const toOrigin = (queue: string | undefined, evidence: Origin['evidence'], ...names: string[]) => ({
@@ -112,13 +95,7 @@ export class Origins {
     return hasTtl && this.#listDeadLetterQueues(name).length > 1
   }
 
-  /**
-   * Finds the queue in which a message has failed, from Spring's headers `x-original-exchange` and
-   * `x-original-routingKey`. They may route to several queues. A queue such as `orders` is then preferred if the queue
-   * being emptied receives its dead letters, or is named `orders_error` or `orders.dlq`.
-   *
-   * @returns `undefined` unless there is exactly one candidate
-   */
+  /** Spring's headers may route to several queues. One that is related to the source is then preferred. */
   #findReceiver(exchange: string, routingKey: string): string | undefined {
     const receivers = this.#state.findReceivers(exchange, {routingKey})
     const related = receivers.filter((name) => this.isTrusted(name) || `${name}.dlq` === this.#source)
@@ -127,10 +104,9 @@ export class Origins {
   }
 
   /**
-   * Infers which queue last dead-lettered a message, given the one that first did (`x-first-death-queue`). Follows the chain
-   * of dead-letter queues from `firstQueue` to the one that dead-letters directly to the source queue.
+   * Follows the dead-letter route of `firstQueue` to the queue that dead-letters to the source.
    *
-   * @returns `firstQueue` if the chain has no such queue, and `undefined` if it has several
+   * @returns `firstQueue` if the route has no such queue, and `undefined` if it has several
    */
   #findLastHop(firstQueue: string): string | undefined {
     return getOrCompute(this.#lastHops, firstQueue, () => {
@@ -142,10 +118,7 @@ export class Origins {
   }
 }
 
-/**
- * Returns the queue in a MassTransit address, `rabbitmq://HOST[/VHOST]/QUEUE[?OPTIONS]`, unless it is malformed or names
- * another virtual host.
- */
+/** Reads the queue from a MassTransit address, `rabbitmq://HOST[/VHOST]/QUEUE[?OPTIONS]`, if it is in `vhost`. */
 function parseAddress(address: string, vhost: string): string | undefined {
   try {
     const segments = new URL(address).pathname.split('/').slice(1).map(decodeURIComponent)

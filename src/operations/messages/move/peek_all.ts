@@ -31,17 +31,14 @@ export async function peekAll(
     .catch(ignoreError(DryRunEnd))
 }
 
-/**
- * The most messages that `peekAtQuorumQueue` fetches. A quorum queue shuffles a peek of more than 32 (seen on 4.2.5).
- */
+/** A quorum queue shuffles a peek of more than 32 messages (seen on 4.2.5). */
 const maxOrderedPeek = 30
 
 /**
- * Fetches and requeues up to 30 messages of a quorum queue, without their payloads. The queue's delivery limit is
- * raised meanwhile.
+ * Peeks at up to 30 messages of a quorum queue, without their payloads, and raises its delivery limit meanwhile.
  *
- * @returns `undefined` in a dry run, if a peek would drop, delay or reorder messages, or if the API rejects the request (400)
- *   or cannot return the messages
+ * @returns `undefined` in a dry run, if a peek would drop, delay or reorder messages, or if the API rejects the request
+ *   (400) or cannot return the messages
  */
 export async function peekAtQuorumQueue(
   client: HttpClient,
@@ -62,11 +59,7 @@ export async function peekAtQuorumQueue(
   }
 }
 
-/**
- * Counts how many of the first `count` messages of a queue match the --header filter.
- *
- * @returns `undefined` if `peekAll` cannot read that many
- */
+/** Counts the matches among the first `count` messages, or returns `undefined` if `peekAll` cannot read them. */
 export async function countSelected(
   client: HttpClient,
   source: ResourceRef & {type: string},

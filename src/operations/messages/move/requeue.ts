@@ -25,26 +25,17 @@ import type {DestinationChecks} from './source_destination.js'
 interface RequeueOptions extends Pick<MoveOptions, 'source' | 'total' | 'backlog' | 'signal'> {
   filter: HeaderFilter | undefined
   isLossAllowed: boolean
-  /**
-   * Asks the user whether messages may be sent back to `queues`. If it is `undefined`, they are sent without asking.
-   *
-   * A message's headers name the queue in which it failed, but can be forged. So the user is asked about queues that
-   * have no known relation to the source queue, such as dead-lettering to it (see `Origins.isTrusted`).
-   */
+  /** Asks whether messages may go to origins that only a header vouches for. Without it, they go there unasked. */
   confirm: ((queues: readonly string[]) => Promise<boolean>) | undefined
 }
 
 export interface RequeueResult {
   result: MoveResult
-  /** The number of messages returned to each queue of origin, by queue name. */
+  /** The number of messages returned, by origin. */
   requeued: Map<string, number>
-  /**
-   * The number of messages that stay in the source queue, because the queue in which they failed is unknown or
-   * unsuitable (see `Origin.queue`), or the user has not agreed to send them there. Excludes those that --header does
-   * not select.
-   */
+  /** The number of selected messages that stay in the source, because they have no usable and confirmed origin. */
   unmatched: number
-  /** The queues that message headers name as their origin, but that the user has not confirmed as destinations. */
+  /** The origins that the user has not confirmed. */
   unconfirmed: string[]
 }
 
@@ -71,10 +62,7 @@ export async function requeueMessages(
 export const previewRequeue = async (client: HttpClient, context: Context, options: RequeueOptions) =>
   (await Requeue.load(client, context, options)).preview()
 
-/**
- * Whether a risk of message loss comes from `max-length`. Such a risk does not keep `requeue_messages` from starting:
- * it moves only as many messages at a time as fit or, with --header, checks each delivery.
- */
+/** `max-length` does not prevent a requeue, which moves only what fits or, with --header, checks each delivery. */
 const isLengthRisk = ({cause}: Risk) => cause === 'max-length'
 
 class Requeue {
@@ -123,11 +111,7 @@ class Requeue {
     return this.#move(approved, selected.length)
   }
 
-  /**
-   * Reads the first messages, so that the queues that they came from can be checked and confirmed before any change.
-   *
-   * @returns `undefined` if the peek is skipped, or the messages cannot be read
-   */
+  /** Reads the first messages, so that their origins can be checked and confirmed before any change. */
   async #peek() {
     const {source, total, backlog, filter, confirm} = this.options
     const {expected} = this.#origins
@@ -142,15 +126,7 @@ class Requeue {
     return {result, requeued: new Map(), unmatched, unconfirmed: [...this.#unconfirmed]}
   }
 
-  /**
-   * Returns those of `queues` that messages may be sent back to. The user must confirm any queue that has no known
-   * relation to the source queue (see `Origins.isTrusted`).
-   *
-   * Messages return through an exchange named `QUEUE.rmqctl`. This method also warns of consumers that lack write
-   * permission on that exchange, and so could not retry a message by republishing it there.
-   *
-   * @throws ToolError (65) if other exchanges have taken `QUEUE.rmqctl` and all its fallback names
-   */
+  /** Returns the queues that are trusted or confirmed, and warns of consumers that may not retry their messages. */
   async #approve(queues: readonly string[]): Promise<string[]> {
     const {confirm, source} = this.options
     const untrusted = queues.filter((name) => !this.#origins.isTrusted(name) && !this.#unconfirmed.has(name))
@@ -163,10 +139,7 @@ class Requeue {
     return approved
   }
 
-  /**
-   * Returns why one of `queues` would lose messages if it alone received all `messages` (with --header, one empty
-   * message). Returns `undefined` if none would, or with --allow-data-loss. Ignores `max-length`; see `isLengthRisk`.
-   */
+  /** Says why one of `queues` would lose messages if it alone received them all (with --header, one empty message). */
   async #findLoss(state: VhostState, queues: readonly string[], messages: number, since?: number) {
     const {source, filter, isLossAllowed} = this.options
     if (isLossAllowed) return undefined
@@ -178,12 +151,7 @@ class Requeue {
     return risk && describeRisk(risk)
   }
 
-  /**
-   * Checks that the queues of origin known before the move are available and would keep the messages. `RequeueRoute`
-   * checks a queue that it discovers during the move right before it delivers to that queue.
-   *
-   * @returns the functions with which the move checks `queues` again, and measures their capacity
-   */
+  /** Checks the origins that are known before the move. `RequeueRoute` checks the others before each delivery. */
   async #checkOrigins(queues: readonly string[]): Promise<DestinationChecks> {
     const {client} = this
     const {source, total, backlog, filter, isLossAllowed} = this.options

@@ -15,17 +15,11 @@ import {countStaged, type StagingQueue, toQueueTarget} from './staging_queues.js
 
 interface RequeueRouteOptions extends StagingOptions {
   origins: Origins
-  /**
-   * Called when message headers name further original queues during the move. Returns the queues to which messages may
-   * be requeued. It may prompt the user.
-   */
+  /** Returns those of the origins found during the move to which messages may go. It may prompt the user. */
   approve: (queues: readonly string[]) => Promise<readonly string[]>
 }
 
-/**
- * The most message copies that `RequeueRoute` fetches in one request to read their headers. The first requests fetch
- * fewer, because one message that the API cannot return fails the whole request.
- */
+/** The first requests fetch fewer copies, because one message that the API cannot return fails the whole request. */
 const maxPageSize = 100
 
 /**
@@ -44,7 +38,7 @@ export class RequeueRoute extends StagedRoute {
   readonly #client: HttpClient
   readonly #options: RequeueRouteOptions
   readonly #stagingByOrigin = new Map<string, BindingDestination>()
-  /** The combinations of header values for which a binding has already been created, as canonical JSON. */
+  /** The combinations of header values that have a binding, as canonical JSON. */
   readonly #boundHeaders = new Set<string>()
   #unsorted!: StagingQueue
   #copies!: ResourceRef
@@ -57,9 +51,9 @@ export class RequeueRoute extends StagedRoute {
   }
 
   /**
-   * Declares the temporary exchanges and staging queues that sort messages by the queue in which they have failed.
+   * Declares the exchanges and staging queues that sort messages by origin.
    *
-   * @param queues the queues of origin that are known before the move, and were checked for availability and message loss
+   * @param queues the origins that were checked before the move
    * @throws ToolError as `openStaged` does
    */
   async openTo(queues: readonly string[]): Promise<void> {
@@ -82,10 +76,6 @@ export class RequeueRoute extends StagedRoute {
     if (deadLetter?.queue) await this.bind(this.sortingExchange, staging, '', toMatchArguments(deadLetter.headers))
   }
 
-  /**
-   * Returns the `Origin` that a message dead-lettered by `queue` would have, without reading any message. It assumes
-   * that the header `x-last-death-queue` (before 3.13, `x-first-death-queue`) names `queue`.
-   */
   async #predictDeadLetter(queue: string): Promise<Origin | undefined> {
     const namesLastDeath = await clusterSupports(this.#client, 'lastDeathHeaders')
     return this.#options.origins.find({[namesLastDeath ? 'x-last-death-queue' : 'x-first-death-queue']: queue})
@@ -109,10 +99,7 @@ export class RequeueRoute extends StagedRoute {
     return this.transfer({from, to, count}, {signal})
   }
 
-  /**
-   * Consumes `count` message copies from the queue `#copies`, and reads from their headers which queue each message
-   * came from. Returns the distinct origins for which no binding has been created yet.
-   */
+  /** Consumes `count` copies, and returns the distinct origins that have no binding yet. */
   async #readNewOrigins(count: number): Promise<Origin[]> {
     const found = new Map<string, Origin>()
     for (let offset = 0; offset < count; ) {
@@ -137,11 +124,8 @@ export class RequeueRoute extends StagedRoute {
   }
 
   /**
-   * Declares a chain of headers exchanges, one for each kind of header that can name the queue in which a message has failed
-   * (`evidenceKinds`). Each has the next as its alternate exchange. A single exchange would duplicate a message whose
-   * headers name two queues.
-   *
-   * @returns the name of the first exchange in the chain, which matches the most reliable header
+   * Declares a chain of headers exchanges, one for each of `evidenceKinds`, and returns the first. A single exchange
+   * would duplicate a message whose headers name two queues.
    */
   async #addEvidenceExchanges(): Promise<string> {
     let next = `${this.name}-unmatched`

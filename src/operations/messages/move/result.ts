@@ -44,10 +44,7 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
   return `${pluralize(moved, 'message')} moved`
 }
 
-/**
- * Creates the error (3) for a move during which the broker or a shovel failed. The number of moved messages is then unknown,
- * so it states the current lengths of the source and destination queues.
- */
+/** The number of moved messages is unknown after a failure, so the error gives the current lengths instead. */
 async function createDisruptionError(client: HttpClient, {source, destination}: MoveReport): Promise<ToolError> {
   const sourceCount = await fetchCountIfKnown(client, source)
   const destinationText = destination

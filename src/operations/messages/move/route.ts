@@ -13,17 +13,11 @@ import {CompetingMoveError} from './errors.js'
 export interface ShovelOutcome {
   /** Whether the shovel was deleted because the source had fewer messages than it was to move. */
   isStarved: boolean
-  /**
-   * Whether the broker was unavailable or the shovel stalled or failed, so that some messages may have been moved
-   * twice and others not at all.
-   */
+  /** Whether the broker or the shovel failed or stalled, so that messages may have been moved twice or not at all. */
   wasDisrupted: boolean
   /** Whether the shovel was deleted because the move was interrupted; see `ChunkOptions.isCancellable`. */
   wasCancelled?: boolean
-  /**
-   * Whether the destination accepts no more messages, for example because it is full. Only set by moves that collect
-   * messages in a temporary staging queue before delivering them.
-   */
+  /** Whether the destination of a staged move accepts no more messages, for example because it is full. */
   isBlocked?: boolean
 }
 
@@ -31,14 +25,9 @@ export interface MoveResult extends ShovelOutcome {
   /** The number of messages that were to be moved. */
   total: number
   moved: number
-  /**
-   * The number of messages left in the source because they were rejected, or because a destination queue is full.
-   */
+  /** The number of messages left in the source because they were rejected, or because a destination is full. */
   rejected: number
-  /**
-   * The number of messages that were republished to the source because --header did not select them, or
-   * `requeue_messages` had no queue to send them to. `total`, `moved` and `rejected` omit them.
-   */
+  /** The number of unselected or unmatched messages republished to the source. The other counts omit them. */
   returned: number
 }
 
@@ -53,17 +42,11 @@ export interface BindingDestination {
  * source.
  */
 export class TemporaryRoute {
-  /**
-   * The name of the move's first temporary exchange, normally `rmqctl-move-TIME-RANDOM-HASH`, and the prefix of its other
-   * objects.
-   */
+  /** The name of the first temporary exchange, normally `rmqctl-move-TIME-RANDOM-HASH`, and the prefix of the rest. */
   readonly name: string
-  /**
-   * The exchange to which the shovel publishes. Consumers see its name as the `exchange` of the moved messages, unless
-   * the messages pass through a staging queue.
-   */
+  /** The exchange to which the shovel publishes. Consumers see its name, unless the messages are staged. */
   exchange: string
-  /** The destination queue, if the shovel publishes to that queue's own exchange (`QUEUE.rmqctl`). */
+  /** The destination queue, if the shovel publishes to its lasting exchange. */
   #queue: string | undefined
   readonly #declaredExchanges: ResourceRef[] = []
   readonly #declaredQueues = new Set<string>()
@@ -72,10 +55,8 @@ export class TemporaryRoute {
   readonly #hasGeneratedName: boolean
 
   /**
-   * @param source the queue that the shovel consumes from
-   * @param name the name prefix of the route's temporary objects. A caller that passes it must clean up after killed
-   *   commands itself. By default, the route generates an `rmqctl-move-*` name, and deletes abandoned exchanges with
-   *   such names.
+   * @param name the name prefix of the temporary objects. A caller that passes it must clean up after killed commands
+   *   itself. By default, the route generates one, and deletes abandoned `rmqctl-move-*` exchanges.
    */
   constructor(
     client: HttpClient,
@@ -90,10 +71,7 @@ export class TemporaryRoute {
     this.exchange = this.name
   }
 
-  /**
-   * Opens a route to a single queue: through the exchange `QUEUE.rmqctl` or, for a temporary queue, through a temporary
-   * exchange.
-   */
+  /** Opens a route to one queue: through its lasting exchange or, for a temporary queue, a temporary one. */
   static async toQueue(
     client: HttpClient,
     source: ResourceRef,
@@ -125,12 +103,7 @@ export class TemporaryRoute {
     }
   }
 
-  /**
-   * Checks that no other move out of the source queue is running, and deletes abandoned `rmqctl-move-*` exchanges. Each move
-   * declares such an exchange before it lists them, so at least one of two simultaneous moves sees the other.
-   *
-   * @throws CompetingMoveError if there is another move
-   */
+  /** Each move declares its exchange before it lists the others, so one of two simultaneous moves sees the other. */
   async #claimSource(): Promise<void> {
     const {vhost} = this.#source
     const existing = await exchanges.listNamesByPrefix(this.#client, vhost, movePrefix)
@@ -144,8 +117,7 @@ export class TemporaryRoute {
    * Declares an auto-delete exchange and returns its name.
    *
    * @param suffix appended to `this.name`. Omit it for the move's first exchange, by which other moves detect this one.
-   * @throws CompetingMoveError if the route has generated its own name, `suffix` is omitted, and another move out of
-   *   the same queue is running
+   * @throws CompetingMoveError for the first exchange, if another move out of the source is running
    */
   async addExchange(
     type: string,
@@ -174,16 +146,13 @@ export class TemporaryRoute {
     await bindings.create(this.#client, {...binding, routing_key: routingKey, arguments: args})
   }
 
-  /** Calls `runShovel` to move one chunk of messages, after checking that the exchange that it publishes to is intact. */
+  /** Checks that the route is intact, and calls `runShovel` to move one chunk. */
   async carry(runShovel: () => Promise<ShovelOutcome>, _signal: AbortSignal): Promise<ShovelOutcome> {
     await this.assertOpen()
     return runShovel()
   }
 
-  /**
-   * A hook that runs after the last chunk of a move, and does nothing by default. `StagedRoute` overrides it to move
-   * the messages that it has set aside back to the source queue.
-   */
+  /** Runs after the last chunk. `StagedRoute` then returns the messages that it has set aside. */
   async flush(_signal: AbortSignal): Promise<{wasDisrupted: boolean}> {
     return {wasDisrupted: false}
   }

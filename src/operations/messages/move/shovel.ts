@@ -9,10 +9,7 @@ import {fetchDepth, type QueueDepth, type ResourceRef} from '../../state/counts.
 import {MoveInProgressError} from './errors.js'
 import type {ShovelOutcome, TemporaryRoute} from './route.js'
 
-/**
- * Thrown after rmqctl has deleted a shovel that removed none of the ready messages from its source queue. The shovel
- * may nevertheless have published copies of some to the destination.
- */
+/** Thrown after deleting a shovel that removed no ready message. It may still have published copies of some. */
 export class IdleShovelError extends ToolError {}
 
 export interface ChunkOptions {
@@ -32,47 +29,27 @@ export interface ChunkOptions {
   shovelName: string
   /** Called after each poll with the number of ready messages in the source. */
   onProgress?: (ready: number) => void
-  /**
-   * Signals that the move is cancelled, for example by Ctrl-C. rmqctl then no longer waits for an unavailable broker to
-   * recover. The shovel still finishes its chunk, unless `isCancellable` is set.
-   */
+  /** Ends the wait for an unavailable broker. The shovel still finishes its chunk, unless `isCancellable` is set. */
   signal?: AbortSignal | undefined
-  /**
-   * Whether aborting `signal` deletes the shovel instead of letting it finish. The messages in flight may then end up in
-   * both the source and the destination.
-   */
+  /** Whether `signal` deletes the shovel, which can leave the messages in flight in both queues. */
   isCancellable?: boolean
 }
 
-/**
- * The growing delay between polls of a shovel. It starts short, because most shovels end within 100 ms, and grows so that
- * polling a long-running one does not slow the broker down.
- */
+/** Most shovels end within 100 ms. The delay grows so that polling a long-running one does not slow the broker. */
 const pollDelayMs = (pollCount: number): number => Math.min(50 * 1.25 ** pollCount, countIntervalMs)
 /** The interval at which the source is counted while a shovel runs. */
 const countIntervalMs = 500
 /**
- * Returns the prefetch limit of a shovel for the type of its source queue. It stays below 32 for a quorum queue: if more
- * acknowledgements than that await a disk write when the shovel ends, the excess is discarded, and those messages would be
- * moved twice (seen on 4.3.6).
+ * If more than 32 acknowledgements await a quorum queue's disk write when the shovel ends, the excess is discarded, and
+ * those messages would be moved twice (seen on 4.3.6).
  */
 const maxPrefetchCount = ({type}: Pick<QueueDepth, 'type'>): number => (type === 'quorum' ? 30 : 1000)
-/**
- * Returns how long a shovel may be idle before rmqctl deletes it, given the counts of its source queue. The wait is
- * short for an empty classic queue, because only classic queues report their counts without delay.
- */
+/** The wait is short for an empty classic queue, because only classic queues report their counts without delay. */
 const idleTimeoutMs = ({type, messages}: QueueDepth): number => (type === 'classic' && messages === 0 ? 1000 : 10_000)
-/**
- * How long a shovel may make no progress before rmqctl deletes it as stalled. After a broker crash, a shovel may hang
- * indefinitely.
- */
+/** After a broker crash, a shovel may hang indefinitely. */
 const stallTimeoutMs = 15_000
-/**
- * How long a shovel is assumed to be working while its source queue keeps growing with no sign of consumption. The
- * counts cannot distinguish a stalled shovel from one that is slower than the publishers.
- */
+/** While the source grows, its counts cannot tell a stalled shovel from one that is slower than the publishers. */
 const outpacedTimeoutMs = 120_000
-/** How long to wait for an unavailable broker. */
 const outageTimeoutMs = 120_000
 /**
  * How long to watch for a shovel after the request that creates it has timed out. A network partition blocks the metadata
@@ -82,9 +59,8 @@ const outageTimeoutMs = 120_000
 const lateShovelTimeoutMs = 60_000
 
 /**
- * Whether it is safe to set a `reconnect-delay` on the shovels that move messages: true before RabbitMQ 4.3.5. From
- * 4.3.5 on, the setting can make a finished shovel run again with its old definition. That happens if a new shovel
- * reuses its name before its Erlang process has exited.
+ * From 4.3.5, a `reconnect-delay` can make a finished shovel run again with its old definition, if a new shovel reuses
+ * its name before its Erlang process has exited.
  */
 const mayReconnect = (client: HttpClient): Promise<boolean> => clusterSupports(client, 'transientShovels')
 
@@ -137,15 +113,9 @@ class ShovelMonitor {
   readonly #outcome: ShovelOutcome = {isStarved: false, wasDisrupted: false}
   #lastDepth: QueueDepth
   #countedAt = clock.now()
-  /**
-   * When the source queue's counts last showed that messages are being consumed. It is also reset after a broker
-   * outage. `outpacedTimeoutMs` is measured from it.
-   */
+  /** When the counts last showed consumption, or an outage ended. `outpacedTimeoutMs` runs from it. */
   #consumedAt = clock.now()
-  /**
-   * The `clock.now()` time at which the source queue's counts last suggested that the shovel is moving messages.
-   * `idleTimeoutMs` and `stallTimeoutMs` are measured from it.
-   */
+  /** When the shovel last seemed to be moving messages. `idleTimeoutMs` and `stallTimeoutMs` run from it. */
   #activeAt = clock.now()
   /** The start and the latest error of the current outage of the broker. */
   #outage: {since: number; summary: string} | undefined
@@ -190,7 +160,6 @@ class ShovelMonitor {
     return isSlow ? `the shovel to move messages out of '${this.chunk.source.name}'` : ''
   }
 
-  /** Handles a poll that has not found the shovel. @returns its outcome, or `undefined` if it may still appear */
   #interpretAbsence(): ShovelOutcome | undefined {
     if (this.#expectedUntil === undefined) return this.#outcome
     this.#outage = undefined
@@ -202,11 +171,6 @@ class ShovelMonitor {
     return this.#outcome
   }
 
-  /**
-   * Records that a poll has found the broker unavailable.
-   *
-   * @throws MoveInProgressError (3) if the outage has lasted over `outageTimeoutMs`, or `ChunkOptions.signal` is aborted
-   */
   #recordOutage(error: ToolError): void {
     this.#outcome.wasDisrupted = true
     this.#outage = {since: this.#outage?.since ?? clock.now(), summary: error.summary}
@@ -227,20 +191,11 @@ class ShovelMonitor {
     this.chunk.onProgress?.(depth.messages_ready)
   }
 
-  /**
-   * Whether the shovel seems to hold no message: the source queue has no more unacknowledged messages than other consumers
-   * held before the shovel started.
-   */
+  /** The shovel seems to hold no message if no more are unacknowledged than other consumers held at its start. */
   #isIdle(depth: QueueDepth): boolean {
     return depth.messages_unacknowledged <= this.chunk.initialDepth.messages_unacknowledged
   }
 
-  /**
-   * Deletes the shovel if it is cancelled, has held no message for `idleTimeoutMs`, or has made no progress for
-   * `stallTimeoutMs`.
-   *
-   * @returns its outcome, or `undefined` if it is left running
-   */
   async #removeIfCancelledOrStuck(depth: QueueDepth): Promise<ShovelOutcome | undefined> {
     const {client, shovel, chunk} = this
     const outcome = this.#outcome
@@ -274,10 +229,6 @@ export async function waitForEarlierShovel(client: HttpClient, name: string, sou
     client.warn(`an earlier move out of '${source.name}' did not finish, and may have duplicated messages.`)
 }
 
-/**
- * Whether two readings of a queue's message counts show a consumer at work: the total has fallen, or the number of
- * unacknowledged messages has changed.
- */
 const showsConsumption = (before: QueueDepth, after: QueueDepth): boolean =>
   after.messages < before.messages || after.messages_unacknowledged !== before.messages_unacknowledged
 
@@ -302,11 +253,9 @@ const toShovelDefinition = ({
 })
 
 /**
- * Fetches the message counts of the source queue, then checks whether the shovel still exists. The order matters while
- * a broker boots: it loads shovels before queues, so once the queue is found, a missing shovel has really ended.
+ * The source is counted first, because a booting broker loads shovels before queues: once the queue is found, a missing
+ * shovel has really ended.
  *
- * @param isBrokerDown whether the previous poll failed
- * @param cachedDepth recent counts to use instead of fetching them
  * @returns the counts if the shovel exists, `undefined` if it does not, or the error if the broker is unavailable
  */
 async function pollShovel(
@@ -326,12 +275,7 @@ async function pollShovel(
   }
 }
 
-/**
- * Deletes a shovel that takes no messages, and says why it took none: `{isStarved: true}` if its source queue has no ready
- * messages, or `{wasDisrupted: true}` if its connection has crashed.
- *
- * @throws IdleShovelError (69) if the source has ready messages that the shovel cannot consume
- */
+/** Deletes an idle shovel, and says why it was idle. @throws IdleShovelError (69) if messages are ready */
 async function removeIdleShovel(
   client: HttpClient,
   source: ResourceRef,
@@ -366,7 +310,6 @@ function moveInProgressError(client: HttpClient, cause: ToolError, {vhost, name}
   )
 }
 
-/** Returns whether an error indicates an outage that the broker may recover from. */
 const isBrokerOutage = (error: ToolError): boolean =>
   isTransient(error) && (!(error instanceof HttpError) || error.status >= 500)
 

@@ -28,17 +28,10 @@ import type {StagingOptions} from './staging_plan.js'
 
 const fields = ['name', 'type', 'auto_delete', 'arguments']
 
-/** The queue that messages are moved from. */
 export interface MoveSource extends ResourceRef, DeliveryLimitPlan {
   type: string
 }
 
-/**
- * Fetches the definition of a queue that must be running.
- *
- * @throws ToolError (65) if the queue does not exist
- * @throws QueueUnavailable
- */
 async function fetchAvailableQueue(client: HttpClient, {vhost, name}: ResourceRef): Promise<Queue> {
   session.assertNoNewline(name)
   await assertAvailable(client, vhost, [name])
@@ -89,7 +82,6 @@ export interface DestinationChecks {
   findLoss: (messages: number) => Promise<string | undefined>
 }
 
-/** The queue that messages are moved to. */
 export interface MoveDestination extends ResourceRef, DestinationChecks {
   /** Whether the queue may reject messages, which the shovel then requeues in the source. */
   mayReject: boolean
@@ -155,10 +147,7 @@ function describeWithAdvice(state: VhostState, risk: Risk, {routingKey}: MoveReq
   return `${describeRisk(risk)}${advice}`
 }
 
-/**
- * Whether the queue `name` may lose expired messages, depending on their routing keys. That is the case if it has a
- * `message-ttl`, dead-letters messages with their own keys, and its dead-letter exchange routes only some keys.
- */
+/** Whether the loss of a queue's expired messages depends on their routing keys. */
 function routesSomeKeys(state: VhostState, name: string): boolean {
   return state.possibleRetentions(name).some((retention) => {
     const {deadLetterExchange: exchange, deadLetterKey} = retention

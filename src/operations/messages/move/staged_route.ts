@@ -33,33 +33,21 @@ import {
   WouldLoseMessages,
 } from './staging_queues.js'
 
-/**
- * Why a move returns messages to the source queue. `unselected`: they do not match --header. `unmatched`:
- * `requeue_messages` has no origin to send them to.
- */
+/** `unselected` messages do not match --header. `unmatched` messages have no origin to be requeued to. */
 type ReturnReason = 'unselected' | 'unmatched'
 
 interface Layout {
   /** The type of the temporary exchange that sorts messages into the staging queues. */
   type: string
-  /**
-   * If set, `StagedRoute.sortingExchange` gets an alternate exchange whose name ends with this suffix, such as
-   * `unmatched`.
-   */
+  /** The suffix, such as `unsorted`, of an alternate exchange for `StagedRoute.sortingExchange`. */
   alternate?: string
-  /**
-   * The number of temporary queues that the caller of `openStaged` will declare. They must fit the virtual host's
-   * `max-queues`.
-   */
+  /** The number of queues that the caller of `openStaged` will declare, which must fit `max-queues`. */
   queueCount: number
 }
 
-/** A temporary staging queue, and the queue to which its messages are delivered. */
+/** A staging queue and its destination. */
 interface Lane extends Omit<Transfer, 'count'> {
-  /**
-   * Whether it was verified before the move that the destination (`to`) would lose no message. If not, each delivery
-   * verifies it. Neither check runs with --allow-data-loss.
-   */
+  /** Whether the destination was checked for message loss before the move. If not, each delivery checks it. */
   isChecked: boolean
 }
 
@@ -76,7 +64,6 @@ type TransferResult = Awaited<ReturnType<typeof transferStaged>>
 export class StagedRoute extends TemporaryRoute {
   /** The number of messages delivered to each queue, by name. Those that got none are absent. */
   readonly delivered = new Map<string, number>()
-  /** How many messages were sent back to the source queue instead of being moved, for each `ReturnReason`. */
   readonly returned: Record<ReturnReason, number> = {unselected: 0, unmatched: 0}
   /** The temporary exchange that routes messages to the staging queues. With --header, it gets only the matching messages. */
   protected readonly sortingExchange: string
@@ -183,17 +170,14 @@ export class StagedRoute extends TemporaryRoute {
       await this.bind(this.name, {name: this.sortingExchange, type: 'exchange'}, '', toMatchArguments(headers))
   }
 
-  /** Declares and returns the temporary queue that collects the messages for one destination. */
+  /** Declares and returns the staging queue for one destination. */
   protected async addTarget(to: TransferTarget, {isChecked}: Pick<Lane, 'isChecked'>): Promise<BindingDestination> {
     const from = await this.addStagingQueue()
     this.#lanes.push({from, to, isChecked})
     return {name: from.name, type: 'queue'}
   }
 
-  /**
-   * Declares an exchange and a staging queue that collect messages to return to the source. The exchange's name ends with
-   * `reason`.
-   */
+  /** Declares an exchange and a staging queue for the messages that return to the source. */
   protected async addReturnPath(reason: ReturnReason): Promise<void> {
     const from = await this.addStagingQueue()
     // New messages may take the room that these have left in the source.
@@ -224,12 +208,7 @@ export class StagedRoute extends TemporaryRoute {
     return {vhost: this.vhost, name, type}
   }
 
-  /**
-   * Checks that the user may declare and bind the exchange through which messages return to the source (`QUEUE.rmqctl`). If
-   * the user's permissions cannot be read, finds out by declaring the exchange.
-   *
-   * @throws ToolError (77) if a permission is missing
-   */
+  /** Checks the permissions for the lasting exchange of the source, by declaring it if they cannot be read. */
   async #assertMessagesCanReturn(): Promise<void> {
     const {source} = this.#staging
     const {vhost} = this
@@ -280,10 +259,7 @@ export class StagedRoute extends TemporaryRoute {
     return {...outcome, wasDisrupted, isBlocked}
   }
 
-  /**
-   * A hook that runs after the staging queues are filled, and before their messages are delivered. `RequeueRoute` uses
-   * it to route the messages whose original queue was not known before the move.
-   */
+  /** Runs between staging and delivery. `RequeueRoute` then sorts the messages whose origin was not known before. */
   protected async sortStaged(_signal: AbortSignal): Promise<TransferResult | undefined> {
     return undefined
   }
@@ -335,11 +311,7 @@ export class StagedRoute extends TemporaryRoute {
     return new ToolError(summary, 'partial', {cause})
   }
 
-  /**
-   * Whether another rmqctl command has taken over this move's staging queues. A later move from the same source queue
-   * does that if it assumes that this one was killed. It deletes this move's temporary exchanges, so their absence is
-   * the test.
-   */
+  /** A later move that takes this one for killed deletes its exchanges, and takes over its staging queues. */
   async #wasTakenOver(): Promise<boolean> {
     return (await exchanges.listNamesByPrefix(this.#client, this.vhost, this.name)).length === 0
   }
@@ -362,9 +334,8 @@ export class StagedRoute extends TemporaryRoute {
 }
 
 /**
- * Rethrows an error. If it is a `MoveInProgressError`, adds the advice to run the command again. The broker finishes
- * the running shovel by itself, but messages then stay in the staging queues until the next move out of the source
- * queue returns them.
+ * Adds advice to a `MoveInProgressError`: the broker finishes the shovel, but messages stay staged until the next move
+ * out of the source.
  */
 function explainOutage(error: unknown): never {
   if (!(error instanceof MoveInProgressError)) throw error

@@ -15,29 +15,21 @@ import {type Staging, toStagingPrefix} from './staging_queues.js'
 export interface StagingOptions {
   /** The number of messages to take from the source. */
   total: number
-  /** The --header filter, which selects the messages to move. The other messages return to the source. */
   filter?: HeaderFilter | undefined
-  /**
-   * The number of messages known to match `filter`. The other `total - selected` messages may return to the source
-   * queue, which must have room for them.
-   */
+  /** The number of messages known to match `filter`. The source must have room for the others to return. */
   selected?: number | undefined
   isLossAllowed: boolean
 }
 
-/**
- * Returns a top-priority policy for the staging queues of a move. It keeps other policies, whose length limits or TTLs could
- * drop messages, from applying to them.
- */
+/** Returns a top-priority policy that keeps the limits of other policies away from the staging queues. */
 export function toStagingPolicy(moveName: string) {
   const pattern = `^${toStagingPrefix(moveName)}-\\w+$`
   return {pattern, 'apply-to': 'queues', priority: overridePriority, definition: {overflow: 'reject-publish'}}
 }
 
 /**
- * Returns the declaration for the temporary queues in which a move sorts messages. Unless `isLossAllowed` is set,
- * checks that no operator policy makes them lose any. The queues are quorum queues if the source queue is replicated.
- * They get its dead-letter settings, in case a message with a per-message TTL expires in them.
+ * Returns the declaration of the staging queues, which are quorum queues if the source is replicated. They get its
+ * dead-letter settings, in case a message with its own TTL expires in them.
  *
  * @param count the number of queues that the move needs
  * @throws ToolError as `StagedRoute.openStaged` does
@@ -73,12 +65,7 @@ export async function planStagingQueues(
   return isReplicated || node === undefined ? declaration : {...declaration, node}
 }
 
-/**
- * Checks that no operator policy makes the staging queues lose messages.
- *
- * @param previousTtlMs the message TTL of the source
- * @throws ToolError (2) if one may, for example by a length limit or a delivery limit
- */
+/** @throws ToolError (2) if an operator policy may make the staging queues lose messages */
 async function assertQueuesKeepMessages(
   client: HttpClient,
   staging: Staging,

@@ -19,15 +19,11 @@ import {findNodeFailureLoss} from './node_failures.js'
 import {type BindingDestination, TemporaryRoute} from './route.js'
 import {moveChunk} from './shovel.js'
 
-/**
- * A temporary queue in which messages wait during a move. They have already left the source queue, so deleting this queue
- * would lose them.
- */
 export interface StagingQueue extends ResourceRef {
   type: string
 }
 
-/** The temporary queues in which the messages of one move wait between the source queue and their destinations. */
+/** The staging queues of one move. */
 export interface Staging {
   source: ResourceRef
   /** The prefix of the move's temporary objects: `rmqctl-move-TIME-RANDOM-HASH`. */
@@ -62,9 +58,8 @@ export interface TransferTarget extends ResourceRef, BindingDestination {
   /** The routing key with which to publish all messages to the destination, instead of their own keys. */
   routingKey?: string | undefined
   /**
-   * The kind of transfer, which determines the risks of message loss that `findRefusal` tolerates. Default: `move`.
-   * `return` sends messages back to their source queue. It tolerates that queue's TTL and expiry, because the messages
-   * were subject to them before the move.
+   * Determines the tolerated risks; by default `move`. A `return` to the source tolerates its TTL and expiry, to which
+   * the messages were subject before the move.
    */
   operation?: 'move' | 'requeue' | 'return'
 }
@@ -81,7 +76,6 @@ export const openTransferRoute = async (client: HttpClient, from: ResourceRef, t
     ? TemporaryRoute.toQueue(client, from, to, from.name)
     : new TemporaryRoute(client, from, to.vhost, to.name)
 
-/** A pending delivery of `count` messages from a staging queue to a queue or an exchange. */
 export interface Transfer {
   from: StagingQueue
   to: TransferTarget
@@ -92,8 +86,7 @@ export interface Transfer {
 export class WouldLoseMessages extends ToolError {}
 
 /**
- * Checks that the queue `to` can take `count` messages from the staging queue `from` without a risk of
- * message loss, other than the risks that `to.operation` tolerates.
+ * Checks that the destination would keep the messages, apart from the risks that `to.operation` tolerates.
  *
  * @throws WouldLoseMessages (3), or ToolError (65) if the queue does not exist
  */
@@ -110,10 +103,7 @@ export async function assertKept(client: HttpClient, {from, to, count}: Transfer
   if (reason !== undefined) throw new WouldLoseMessages(`${reason}.`, 'partial')
 }
 
-/**
- * Returns how many messages can be sent to a target without creating duplicates. A message that `reject-publish-dlx`
- * dead-letters also stays in the staging queue. Any other target has no limit.
- */
+/** A message that `reject-publish-dlx` dead-letters also stays staged, so only such a queue limits a transfer. */
 async function fetchSafeCapacity(client: HttpClient, {vhost, name, type}: TransferTarget): Promise<number> {
   if (type === 'exchange') return Number.POSITIVE_INFINITY
   const state = await loadVhost(client, vhost, {queues: [name]})

@@ -48,19 +48,15 @@ export async function assertTraceTargetsExist(client: HttpClient, vhost: string,
 const exchangeNotFoundError = (vhost: string, name: string) =>
   new ToolError(`there is no exchange '${name}' in vhost '${vhost}'.`, 'dataError')
 
-/**
- * The exchange types to which `trace_tail` can bind its own queue. Other types distribute messages among their queues, so an
- * extra queue would divert some of them.
- */
+/** Other types distribute messages among their queues, so an extra queue would divert some of them. */
 const tappableExchangeTypes = ['direct', 'fanout', 'topic', 'headers']
 
 /**
- * Resolves `trace_tail --exchange` to the bindings of the temporary queue that receives copies of messages (`TapQueue`). For
- * a direct exchange, the routing keys default to those of its existing bindings.
+ * Resolves `trace_tail --exchange` to the bindings of its tap. A direct exchange defaults to the keys of its bindings.
  *
  * @param spec `exchange` or `exchange:key`; both parts may contain colons
- * @throws ToolError (65) if the exchange does not exist, (69) if the queue cannot be bound to it, as when that would divert
- *   messages or cause an auto-delete exchange to be deleted
+ * @throws ToolError (65) if the exchange does not exist, (69) if the queue cannot be bound to it, as when that would
+ *   divert messages or cause an auto-delete exchange to be deleted
  */
 export async function resolveExchangeSource(client: HttpClient, vhost: string, spec: string): Promise<TraceSource> {
   const {exchange, key} = await resolveExchangeSpec(client, vhost, spec)
@@ -85,7 +81,6 @@ export async function resolveExchangeSource(client: HttpClient, vhost: string, s
   return {exchange: name, keys: [...keys]}
 }
 
-/** Returns the routing keys of the bindings whose source is this exchange. */
 async function fetchBindingKeys(client: HttpClient, vhost: string, exchange: string): Promise<Set<string>> {
   return new Set((await bindings.listBySource(client, vhost, exchange)).map(({routing_key: key}) => key))
 }

@@ -10,9 +10,7 @@ import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {createWithoutImport, importTopicBindings} from '../../state/topic_bindings.js'
 
-/**
- * The length limit of the temporary queue that receives copies of traced messages. Beyond it, the oldest copies are dropped.
- */
+/** The length limit of a tap, beyond which it drops the oldest copies. */
 const maxLength = 10_000
 const expiryMs = 60_000
 
@@ -57,12 +55,8 @@ export class TapQueue {
   }
 }
 
-/**
- * The name prefix of the queues from which `trace_tail --enable` reads, if it or a concurrent `trace_tail` has turned
- * tracing on. rmqctl turns tracing off again after deleting the last such queue.
- */
+/** The name prefix of the taps for which `trace_tail --enable` has turned tracing on, until the last one is deleted. */
 export const autoDisableTapPrefix = 'rmqctl-trace-off-'
-/** The name prefix of all temporary queues from which `trace_tail` reads copies of messages (tap queues). */
 export const tapPrefix = 'rmqctl-trace-'
 
 /**
@@ -87,10 +81,7 @@ export async function ensureTracing(client: HttpClient, vhost: string, mayEnable
   return autoDisableTapPrefix
 }
 
-/**
- * Disables tracing in a virtual host, unless it still has a queue whose name starts with `autoDisableTapPrefix`. A
- * `trace_tail` without --enable does not keep tracing on.
- */
+/** Disables tracing in a virtual host, unless it still has a tap with `autoDisableTapPrefix`. */
 export async function disableTracingIfUnused(client: HttpClient, vhost: string): Promise<void> {
   const [tap] = await listAutoDisableTaps(client, vhost)
   if (tap)

@@ -8,9 +8,7 @@ export interface TraceEvent {
   event: 'published' | 'delivered'
   exchange: string
   routing_key: string
-  /**
-   * The queues that the message was routed to, or the queue that it was delivered from; `undefined` with `--exchange`.
-   */
+  /** The queues that the message was routed to or delivered from; `undefined` with `--exchange`. */
   queues?: string[]
   user?: string
   connection?: string
@@ -46,9 +44,7 @@ export function parseFirehoseMessage(message: ReceivedMessage): TraceEvent {
   }
 }
 
-/**
- * Converts a message to a trace event for `trace_tail --exchange`, which binds its queue directly to the traced exchange.
- */
+/** Converts a message to an event for `trace_tail --exchange`, whose tap is bound to the traced exchange. */
 export function parseExchangeMessage(message: ReceivedMessage): TraceEvent {
   const {exchange, routing_key, payload, payload_encoding} = message
   return {event: 'published', exchange, routing_key, properties: getProperties(message), payload, payload_encoding}
@@ -64,5 +60,4 @@ export function formatTraceEvent(traceEvent: TraceEvent): string {
   return [event, exchange || '(default)', ...[key, ...route].map(escapeControlChars), payloadText].join('  ')
 }
 
-/** Returns text that contains control characters as a JSON string, and other text unchanged. */
 const escapeControlChars = (text: string) => (/\p{Cc}/u.test(text) ? JSON.stringify(text) : text)

@@ -7,13 +7,9 @@ import type {Retention} from '../../../model/retention.js'
 import {createRedeclaredError} from '../errors.js'
 import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from '../item.js'
 
-/** The planned replacement of a queue, and the queue of that name that is on the broker now, if any. */
 type ItemWithQueue = {item: ReplacementItem; queue?: Queue | undefined}
 
-/**
- * The delivery limit of the quorum queue that holds messages during a replacement. It is high, so that a shovel's requeues
- * do not make the queue drop them.
- */
+/** The temporary queue's delivery limit is high, so that a shovel's requeues drop no messages. */
 export const temporaryDeliveryLimit = 1_000_000
 
 /** The fields of a queue that `matchesDefinition` compares, and its name. */
@@ -35,20 +31,14 @@ export const isReplaced = ({queue, item}: ItemWithQueue): boolean =>
 export const hasOldQueue = (replacement: ItemWithQueue): boolean =>
   replacement.queue !== undefined && !isReplaced(replacement)
 
-/**
- * Converts a `ResourceDefinition` to a `QueueDefinition`, so that a queue's policies and limits can be computed before it is
- * declared. The type defaults to `classic`.
- */
+/** Converts a definition, so that the queue's policies and limits can be computed before it is declared. */
 export const toPlannedQueue = (name: string, definition: ResourceDefinition): QueueDefinition => ({
   ...definition,
   name,
   type: String(definition.arguments['x-queue-type'] ?? 'classic'),
 })
 
-/**
- * Defines the temporary quorum queue that holds the messages of the queue `name` during its replacement, with the given
- * dead-letter exchange and routing key. The arguments for overflow and the number of replicas are not included.
- */
+/** Defines the temporary queue for the queue `name`, without the arguments for overflow and replicas. */
 export function toTemporaryQueue(name: string, {deadLetterExchange, deadLetterKey}: Retention): QueueDefinition {
   const args = omitUndefined({
     'x-queue-type': 'quorum',
@@ -64,10 +54,9 @@ export function toTemporaryQueue(name: string, {deadLetterExchange, deadLetterKe
 }
 
 /**
- * Checks that a queue still has the definition that it had when its replacement was planned (`item.from`). If a client has
- * recreated it differently, the plan's checks for message loss no longer hold.
+ * Checks that a queue still matches `item.from`. Otherwise, the plan's risk checks no longer hold.
  *
- * @throws ToolError (2) if the queue differs from the one in the plan, or QueueUnavailable (69) if it is also down
+ * @throws ToolError (2) if it differs, or QueueUnavailable (69) if it is also down
  */
 export async function assertAsPlanned(client: HttpClient, item: ReplacementItem, queue: Queue): Promise<void> {
   if (matchesDefinition(queue, item.from)) return

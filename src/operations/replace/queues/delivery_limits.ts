@@ -27,19 +27,14 @@ import {comparedFields, temporaryDeliveryLimit} from './definition.js'
 // Closing a consumer's connection requeues messages, and so does a shovel that fails. An old quorum queue would drop
 // those that are at its delivery limit.
 
-/**
- * The most queue names in one policy pattern. Even with 255 bytes each, the pattern stays within the size limit of
- * PCRE.
- */
+/** Even with names of 255 bytes, the pattern stays within the size limit of PCRE. */
 const maxQueuesPerPolicy = 100
 
 /**
- * Plans how to keep a delivery limit from dropping messages while a queue is replaced. Moving messages to the temporary
- * queue and back can requeue them, which counts towards the limit.
+ * Plans how to keep a delivery limit from dropping messages while a queue is replaced.
  *
- * @returns a policy if one is needed to raise the limit of `queue` or suspend its delayed retry, and a risk of message loss if the limit of `queue`
- *   or of its temporary queue cannot be raised. `mayDeadLetter` is true if only `queue` itself is at risk, so that its
- *   dead-letter queue may keep the dropped messages.
+ * @returns a policy if the limit must be raised or a delayed retry suspended, and a risk if the limit of `queue` or its
+ *   temporary queue cannot be raised. `mayDeadLetter` is true if only `queue` itself is at risk.
  */
 export function planReplacementLimits(
   queue: Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>,
@@ -54,10 +49,7 @@ export function planReplacementLimits(
     : {...plan, mayDeadLetter: plan.risk !== undefined}
 }
 
-/**
- * Whether an operator policy may lower the delivery limit of the temporary queue that holds the messages of queue
- * `name` during its replacement.
- */
+/** Whether an operator policy may lower the delivery limit of the temporary queue for the queue `name`. */
 export function limitsTemporaryQueue(name: string, rules: PolicyRules): boolean {
   const tempQueue = {type: 'quorum', arguments: {'x-delivery-limit': temporaryDeliveryLimit}} as const
   const target = {queue: temporaryObjectName({kind: 'queue', name}), type: tempQueue.type}
@@ -67,12 +59,10 @@ export function limitsTemporaryQueue(name: string, rules: PolicyRules): boolean 
 }
 
 /**
- * Raises the delivery limits of the quorum queues that are about to be replaced, so that requeues during the move drop
- * no messages. It overrides their policies with temporary copies, which are deleted when the replacement ends.
- * Idempotent.
+ * Raises the delivery limits of the quorum queues to be replaced, with temporary copies of their policies. Idempotent.
  *
- * @throws ToolError (2) before any change, if a queue may lose messages at a limit that no policy can raise, unless its
- *   replacement has `allowsLoss`
+ * @throws ToolError (2) before any change, if a queue without `allowsLoss` is at risk from a limit that cannot be
+ *   raised
  */
 export async function raiseDeliveryLimits(run: ReplacementRun, changedItems: readonly ItemRef[]): Promise<void> {
   const {client, journal} = run

@@ -15,13 +15,10 @@ import {moveMemberMessages} from './moves.js'
 /** How long to wait for clients to return their unacknowledged messages. */
 const drainTimeoutMs = 10_000
 
-/** Thrown to skip the replacement of a queue if a termination signal arrives before anything was moved out of that queue. */
+/** Thrown to skip a queue that is still untouched when a termination signal arrives. */
 export class CancelledError extends ToolError {}
 
-/**
- * Moves the messages and then the bindings of the queues being replaced to their temporary queues. After a termination signal,
- * the replacement of each queue that is still untouched fails with CancelledError.
- */
+/** Moves the messages and then the bindings of the old queues to their temporary queues. */
 export async function drainOldQueues(group: QueueGroup): Promise<void> {
   await group.forEach(group.members.filter(hasOldQueue), async (member) => {
     if (group.context.signal?.aborted) throw new CancelledError('the run was interrupted.', 'partial')
@@ -36,22 +33,15 @@ export async function drainOldQueues(group: QueueGroup): Promise<void> {
 }
 
 /**
- * Drains each quorum queue that is being replaced until it is empty and unused. Call it before recording in the journal
- * that the queue is about to be deleted. After a crash, `removeOrphanedQueue` assumes that a queue with such a record
- * is empty.
+ * Drains each old quorum queue until it is empty and unused. Call it before the deletion is recorded in the journal,
+ * because `removeOrphanedQueue` assumes that a queue with such a record is empty.
  */
 export async function confirmQuorumQueuesEmpty(group: QueueGroup): Promise<void> {
   const members = group.members.filter((member) => hasOldQueue(member) && member.queue?.type === 'quorum')
   await group.forEach(members, (member) => drainUntil(group, member, () => isEmptyAndUnused(group, member)))
 }
 
-/**
- * Moves the messages of an old queue to its temporary queue, if its counts show a ready message. The counts of a quorum
- * queue may be stale. Does nothing for a stream.
- *
- * @returns whether the broker was unavailable or the shovel stalled or failed, so that messages may be left or
- *   duplicated
- */
+/** Relies on the queue's counts, which may be stale for a quorum queue. Returns whether the move was disrupted. */
 async function moveListedMessages(group: QueueGroup, member: QueueReplacement): Promise<boolean> {
   if (member.queue?.type === 'stream') return false
   return (await fetchDepth(group.client, member.item)).messages_ready > 0 && moveOut(group, member)
@@ -63,7 +53,7 @@ function moveOut(group: QueueGroup, member: QueueReplacement): Promise<boolean> 
 }
 
 /**
- * Repeatedly moves any new bindings and messages of a queue being replaced to its temporary queue, until `isDone` holds.
+ * Repeatedly moves any new bindings and messages to the temporary queue, until `isDone` holds.
  *
  * @throws ToolError (69) after a timeout, because clients still use the queue or it has delayed messages
  */
@@ -101,10 +91,7 @@ export async function isEmptyAndUnused({client}: QueueGroup, {item, queue, moved
   return (await consumers.listOfQueue(client, item)).length === 0 && (await countReady(client, item)) === 0
 }
 
-/**
- * Deletes, with their messages, the old queues that are still unavailable and have `discardsIfUnavailable` set. Their
- * bindings are first saved in the journal, to be restored on the new queues.
- */
+/** Deletes the old queues that have `discardsIfUnavailable` and are still unavailable, after saving their bindings. */
 export async function discardUnavailableQueues(group: QueueGroup): Promise<void> {
   const {client, vhost} = group
   const candidates = group.members.filter((member) => member.item.discardsIfUnavailable && hasOldQueue(member))

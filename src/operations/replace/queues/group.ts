@@ -16,43 +16,27 @@ import {minGroupSize} from '../requirements.js'
 import type {ReplacementRun} from '../run.js'
 import type {ShovelScheduler} from './shovel_scheduler.js'
 
-/**
- * The in-memory state of one queue's replacement. It is not stored: a command that resumes the replacement derives it from
- * the queues on the broker.
- */
+/** The in-memory state of one queue's replacement. A resuming command derives it from the queues on the broker. */
 export interface QueueReplacement {
   readonly item: ReplacementItem
-  /** The queue that holds the messages and bindings during the replacement. */
   readonly tempQueue: ResourceRef
-  /**
-   * The queue named `item.name` in the latest listing: the old queue, or the new one once it is declared. `undefined` if
-   * neither exists.
-   */
+  /** The old or new queue in the latest listing; `undefined` if neither exists. */
   queue?: Queue | undefined
   hasTempQueue?: boolean
-  /**
-   * Whether to use a temporary queue even for an empty classic queue without bindings, which normally needs none. It is
-   * set for the retry after a `TemporaryQueueNeededError`.
-   */
+  /** Set for the retry after a `TemporaryQueueNeededError`. */
   needsTempQueue?: boolean
   /** Whether the temporary queue may hold messages that must be moved back, from this attempt or from an interrupted one. */
   hasBacklog?: boolean
   /** Whether the old queue has been deleted, even if a rollback has declared it again. */
   wasDeleted?: boolean
-  /**
-   * Whether both the queue and its temporary queue were found missing, although the journal records no deletion of the
-   * queue. One of them has then expired, or another client has deleted it.
-   */
+  /** Whether the queue and its temporary queue were both missing, although the journal records no deletion. */
   wasDeletedByOthers?: boolean
   /**
-   * The `clock.now()` time from which the most recently declared queue (temporary or new) may get messages and
-   * bindings. A quorum queue may lose everything if the broker is killed in the queue's first second.
+   * The `clock.now()` time from which the last declared queue may get messages and bindings. A quorum queue may lose
+   * everything if the broker is killed in the queue's first second.
    */
   durableAt: number
-  /**
-   * The `clock.now()` time since which no messages have been moved from the old queue to its temporary queue. A message
-   * count of the old queue is reliable only if it was refreshed after this time.
-   */
+  /** The `clock.now()` time of the last move out of the old queue. Only a count refreshed after it is reliable. */
   movedAt: number
 }
 
@@ -64,19 +48,13 @@ export const toReplacement = (item: ReplacementItem): QueueReplacement => ({
   movedAt: 0,
 })
 
-/** The state that is shared by every `QueueGroup` (a batch of queues replaced together) of one `ReplacementRun`. */
+/** The state that all groups of one run share. */
 export interface GroupContext {
   run: ReplacementRun
   shovels: ShovelScheduler
-  /**
-   * Aborted on a termination signal. Untouched queues are then skipped, and message moves stop waiting for an unresponsive
-   * broker.
-   */
+  /** Once aborted, untouched queues are skipped, and moves stop waiting for an unresponsive broker. */
   signal: AbortSignal | undefined
-  /**
-   * Called after messages were moved from a temporary queue back to a quorum queue, so that the caller can wait for its
-   * message count, which lags by seconds.
-   */
+  /** Called after messages were moved back to a quorum queue, so that the caller can wait for its next tick. */
   onQuorumQueueFilled?: ((item: ReplacementItem) => void) | undefined
 }
 
@@ -87,7 +65,6 @@ type Step = (replacement: QueueReplacement) => Promise<unknown>
  * share queue listings, journal writes and waits. If one queue fails, later phases skip it and the others go on.
  */
 export class QueueGroup {
-  /** The queue replacements that have failed, each with its error. Later phases skip them. */
   readonly failures = new Map<QueueReplacement, ToolError>()
   readonly client: HttpClient
   readonly vhost: string
@@ -104,16 +81,14 @@ export class QueueGroup {
     this.vhost = context.run.journal.vhost
   }
 
-  /** The queue replacements of this group that have not failed so far. */
   get members(): QueueReplacement[] {
     return this.#replacements.filter((replacement) => !this.failures.has(replacement))
   }
 
   /**
-   * Runs one phase of the replacement, such as draining the old queues. If `phase` itself throws a ToolError, the
-   * replacement of every queue in the group fails.
+   * Runs one phase. If `phase` itself throws a ToolError, every member fails.
    *
-   * @throws LeaseLostError (3) if another rmqctl command has taken over
+   * @throws LeaseLostError (3) if another command has taken over
    */
   async runPhase(phase: (group: QueueGroup) => Promise<unknown>): Promise<void> {
     if (this.members.length === 0) return
@@ -121,10 +96,9 @@ export class QueueGroup {
   }
 
   /**
-   * Runs a step for each of the given queues that has not failed, with limited concurrency. If the step throws a
-   * ToolError other than `LeaseLostError`, the error is recorded for that queue in `failures`.
+   * Runs a step for each of the given queues that has not failed, with limited concurrency, and records its ToolErrors.
    *
-   * @throws LeaseLostError (3) if another rmqctl command has taken over
+   * @throws LeaseLostError (3) if another command has taken over
    * @throws ToolError if the broker is unreachable after a failed step, so that the remaining steps need not time out
    */
   async forEach(replacements: readonly QueueReplacement[], step: Step): Promise<void> {
@@ -141,9 +115,8 @@ export class QueueGroup {
   }
 
   /**
-   * Like `forEach`, for a step that declares or deletes a queue. Each request is saved in the replacement's journal
-   * before the step, and removed once it has succeeded. After a crash, a later command can thus find the queues that
-   * may be half declared or half deleted.
+   * Like `forEach`, for a step that declares or deletes a queue. Each request stays in the journal until it has
+   * succeeded, so that a later command finds the queues that may be half declared or half deleted.
    */
   async forEachJournaled(
     replacements: readonly QueueReplacement[],
@@ -167,11 +140,7 @@ export class QueueGroup {
   }
 }
 
-/**
- * Declares a queue being replaced, or its temporary queue. Call it within `forEachJournaled`, so that a half-declared queue
- * is found after a crash. Move or bind nothing to the queue before `member.durableAt`, as a new quorum queue may lose
- * messages until then.
- */
+/** Declares a queue, and sets `member.durableAt`. Call it within `forEachJournaled`. */
 export async function declareQueue(
   {client, vhost}: QueueGroup,
   member: QueueReplacement,
@@ -194,16 +163,12 @@ export async function declareQueue(
   }
 }
 
-/**
- * The most queues that are replaced together in a `QueueGroup`. They share waits, such as for refreshed message counts, so
- * larger groups are faster, but need more temporary queues at a time.
- */
+/** Larger groups are faster, because their queues share waits, but need more temporary queues at a time. */
 const maxGroupSize = 100
 
 /**
- * Splits queues into groups of at most `size` that are replaced together. Unavailable queues that will be deleted with
- * their messages (`discardsIfUnavailable`) are grouped separately. They are deleted in an early phase, so in a mixed
- * group they would be missing until the messages of all other queues had been moved.
+ * Splits queues into groups. Those with `discardsIfUnavailable` are grouped separately: they are deleted in an early
+ * phase, and would be missing until the messages of all other queues had been moved.
  */
 export function splitIntoGroups(items: readonly ReplacementItem[], size = maxGroupSize): ReplacementItem[][] {
   return groupValues(items, (item) => item.discardsIfUnavailable === true).flatMap((similarItems) =>
@@ -214,8 +179,7 @@ export function splitIntoGroups(items: readonly ReplacementItem[], size = maxGro
 }
 
 /**
- * Returns how many temporary queues may exist at a time: half of what `max-queues` has to spare, so that applications can
- * still declare queues, but at least `minGroupSize` and at most `maxGroupSize`.
+ * Returns the group size: about half of what `max-queues` has to spare, so that applications can still declare queues.
  */
 export async function fetchGroupSize(client: HttpClient, vhost: string): Promise<number> {
   const vhostLimits = await limits.listForVhosts(client, [vhost]).catch(ignoreStatus(401, 403))

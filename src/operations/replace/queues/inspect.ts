@@ -7,10 +7,7 @@ import {type PendingRequest, removeOrphanedQueue} from '../../state/orphaned_que
 import {comparedFields, isReplaced} from './definition.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 
-/**
- * Lists the queues of the virtual host, and records for each replacement in the group whether its queue and temporary queue
- * exist.
- */
+/** Lists the queues of the virtual host, and records whether each member's queue and temporary queue exist. */
 export async function refreshQueues(group: QueueGroup): Promise<Map<string, Queue>> {
   const listedQueues = await queues.list(group.client, group.vhost, [...comparedFields, 'node'])
   const queuesByName = new Map(listedQueues.map((queue) => [queue.name, {...queue, vhost: group.vhost}]))
@@ -22,10 +19,7 @@ export async function refreshQueues(group: QueueGroup): Promise<Map<string, Queu
   return queuesByName
 }
 
-/**
- * The first phase: reads how far each replacement has come, and cleans up after an interrupted or failed attempt. Call
- * it only after the temporary shovels of that attempt have ended; see `finishPendingMoves`.
- */
+/** Reads how far each replacement has come, and cleans up after an earlier attempt. Call `finishPendingMoves` first. */
 export async function inspectQueues(group: QueueGroup): Promise<void> {
   const queuesByName = await refreshQueues(group)
   for (const member of group.members) {
@@ -42,10 +36,7 @@ export async function inspectQueues(group: QueueGroup): Promise<void> {
 }
 
 /**
- * Cleans up after queue declarations and deletions that were interrupted, which the journal records as `pending`.
- * Deletes the quorum queues that they left half declared or half deleted, and then removes the records.
- *
- * Call it before moving any message. Recovery assumes that a queue with a `pending` record is empty, so after another
+ * Call this before moving any message. Recovery assumes that a queue with a `pending` record is empty, so after another
  * crash it might delete a queue that has received messages.
  */
 async function recoverPendingRequests(group: QueueGroup, queuesByName: Map<string, Queue>): Promise<void> {
@@ -60,11 +51,7 @@ async function recoverPendingRequests(group: QueueGroup, queuesByName: Map<strin
   if (pendingMembers.length > 0) await refreshQueues(group)
 }
 
-/**
- * Returns the queue declaration or deletion that may have been in flight when a replacement was interrupted. Normally
- * that is the one recorded in the journal (`item.pending`). But the journal still records the old queue's deletion
- * while the new queue is being declared, so if the new queue exists, the action is corrected to `create`.
- */
+/** The journal still records the old queue's deletion while the new queue is being declared. */
 function toLastRequest(member: QueueReplacement): PendingRequest {
   const request = member.item.pending as PendingRequest
   return request.queue === member.item.name && isReplaced(member) ? {...request, action: 'create'} : request

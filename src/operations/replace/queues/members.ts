@@ -11,16 +11,13 @@ import type {ResourceRef} from '../../state/counts.js'
 const defaultReplicaCount = 3
 
 /**
- * Lists the names of the nodes that are down. The list is empty for users without the monitoring tag, who cannot see nodes.
- * A down node then goes unnoticed, but such users can replace a queue only with --allow-data-loss anyway.
+ * Lists the names of the nodes that are down. The list is empty without the monitoring tag, but such users can replace
+ * a queue only with --allow-data-loss anyway.
  */
 export const listDownNodes = async (client: HttpClient): Promise<string[]> =>
   ((await nodes.listStates(client)) ?? []).filter(({running}) => !running).map(({name}) => name)
 
-/**
- * Says, as a clause, that a quorum queue has a replica on one of `downNodes`; `undefined` if it has none. If the queue were
- * deleted and redeclared now, that replica would corrupt the new queue when its node returns.
- */
+/** Says, as a clause, that a quorum queue has a replica on one of `downNodes`; `undefined` if it has none. */
 export async function findStaleReplicaRisk(
   client: HttpClient,
   {vhost, name}: ResourceRef,

@@ -8,12 +8,10 @@ import {moveBindings} from '../bindings.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 
 /**
- * Moves the messages that are currently in a queue being replaced to its temporary queue (`out`), or the reverse
- * (`back`).
+ * Moves the current messages of a queue to its temporary queue (`out`), or the reverse (`back`).
  *
- * @param guard runs before the request that starts the shovel, and throws to prevent the move
- * @returns whether the broker was unavailable or the shovel stalled or failed, so that messages may be left or
- *   duplicated
+ * @param guard runs before the shovel starts, and throws to prevent the move
+ * @returns whether the broker or the shovel failed or stalled, so that messages may be left or duplicated
  */
 export async function moveMemberMessages(
   {client, context: {shovels, signal, onQuorumQueueFilled}}: QueueGroup,

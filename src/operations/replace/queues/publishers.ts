@@ -8,12 +8,10 @@ import {hasOldQueue} from './definition.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 
 /**
- * Creates a check for new publishers to the default exchange. Between the deletion and the redeclaration of a queue,
- * the broker would confirm their messages and drop them. Users known to publish when the replacement was planned are
- * already blocked, so the check looks for any others. Its result is cached for five seconds.
+ * Creates a check for unblocked users who may publish through the default exchange. While a queue is missing, the
+ * broker would confirm their messages and drop them. The result is cached for five seconds.
  *
- * @returns a function that throws ToolError (2) if it finds such a user, unless the queue's replacement has
- *   `allowsLoss`
+ * @returns a function that throws ToolError (2) if it finds such a user, unless the item has `allowsLoss`
  */
 export function createPublisherCheck(group: QueueGroup): (member: QueueReplacement) => Promise<void> {
   let latest: {user: Promise<string | undefined>; expiresAt: number} | undefined
@@ -28,11 +26,7 @@ export function createPublisherCheck(group: QueueGroup): (member: QueueReplaceme
   }
 }
 
-/**
- * Checks, before any message is moved, that all users who may publish through the default exchange are blocked from
- * connecting. Their messages would be dropped between a queue's deletion and its redeclaration. Replacements with
- * `allowsLoss` are exempt.
- */
+/** Runs the publisher check for every old queue, before any message is moved. */
 export const assertPublishersBlocked = (group: QueueGroup): Promise<void> =>
   group.forEach(group.members.filter(hasOldQueue), createPublisherCheck(group))
 

@@ -57,15 +57,15 @@ const phases = [
 ] as const
 
 /**
- * Replaces queues and preserves their messages and bindings, which temporary queues hold in the meantime. Every phase
- * is idempotent: if the process or the broker stops midway, another call resumes from there.
+ * Replaces queues and preserves their messages and bindings. Every phase is idempotent, so another call resumes after
+ * an interruption.
  *
- * A queue that fails before it has its new definition is rolled back, and `onItemDone` gets its error. The error has
- * exit code 3 if the old queue was deleted with its messages (as a stream or an unavailable queue is). A new queue that
- * does not accept all messages is not rolled back, and is reported with LeftoverMessagesError (3).
+ * A queue that fails before it has its new definition is rolled back, and `onItemDone` gets its error, with exit code 3
+ * if its messages were deleted. A new queue that does not accept all messages stays, and gets LeftoverMessagesError
+ * (3).
  *
- * @throws IncompleteReplacementError (3) if a rollback fails too, for example because the broker is unreachable
- * @throws LeaseLostError (3) if another rmqctl command has taken over
+ * @throws IncompleteReplacementError (3) if a rollback fails too
+ * @throws LeaseLostError (3) if another command has taken over
  */
 export async function replaceQueues(run: ReplacementRun, options: ProgressOptions): Promise<void> {
   const items = run.journal.items.filter(({kind}) => kind === 'queue')
@@ -80,12 +80,7 @@ export async function replaceQueues(run: ReplacementRun, options: ProgressOption
   await clearTemporaryPolicies(run)
 }
 
-/**
- * Replaces one group of queues, phase by phase, and rolls back the queues that fail.
- *
- * @returns the queues to retry. They looked empty and unbound, and so got no temporary queue for their messages, but turned
- *   out to be in use.
- */
+/** Returns the queues to retry, which need a temporary queue after all. */
 async function replaceGroup(
   context: GroupContext,
   replacements: readonly QueueReplacement[],
@@ -110,10 +105,7 @@ async function replaceGroup(
   return retries
 }
 
-/**
- * Rolls failed queue replacements back, and reports their errors to `onItemDone`. A queue that already has its new
- * definition keeps it, gets its messages back, and is reported as a success.
- */
+/** A queue that already has its new definition keeps it, gets its messages back, and is reported as a success. */
 async function rollBackAndReport(
   context: GroupContext,
   failures: QueueGroup['failures'],
@@ -133,10 +125,7 @@ async function rollBackAndReport(
   if (incompleteError) throw incompleteError
 }
 
-/**
- * Appends "was restored, but is empty" to the error of a rolled-back replacement if the old queue was deleted with its
- * messages, as a stream or an unavailable queue is.
- */
+/** A stream or an unavailable queue is deleted with its messages. */
 function withLossNote({item, wasDeleted}: QueueReplacement, error: ToolError): ToolError {
   const isLossy = item.from.arguments['x-queue-type'] === 'stream' || item.bindings !== undefined
   if (!isLossy || !wasDeleted || isPartialFailure(error)) return error

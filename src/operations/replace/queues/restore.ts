@@ -23,32 +23,23 @@ import type {QueueGroup, QueueReplacement} from './group.js'
 import {refreshQueues} from './inspect.js'
 import {moveMemberMessages} from './moves.js'
 
-/**
- * Moves the messages of a temporary queue back to the replaced queue. `guard` runs before the shovel starts, and throws if
- * that queue would lose messages.
- */
+/** `guard` runs before the shovel starts, and throws if the destination would lose messages. */
 type BacklogMover = (member: QueueReplacement, guard: Guard) => Promise<unknown>
 
-/**
- * Says, as a clause, why a redeclared queue would lose messages that are moved back from its temporary queue, for
- * example to a lower `max-length`. Returns `undefined` if it would not, or if `allowsLoss` permits the loss.
- */
+/** Says, as a clause, why a redeclared queue would lose returning messages; `undefined` if it would not, or may. */
 type LossFinder = (member: QueueReplacement) => Promise<string | undefined>
 
 /** Thrown to prevent the start of a shovel whose destination would lose messages. */
 class LossPredicted extends Error {
-  /** @param reason why the queue would lose messages, as a clause */
   constructor(readonly reason: string) {
     super()
   }
 }
 
 /**
- * Moves the messages and bindings from each temporary queue back to the redeclared queue. If a redeclared queue rejects
- * messages, or would drop some that `allowsLoss` does not cover, its replacement fails with LeftoverMessagesError (3).
- * Its bindings are still moved, but the remaining messages stay in the temporary queue.
- *
- * @param moveBacklog moves the messages of one queue, before its bindings are moved
+ * Moves the messages and then the bindings back from each temporary queue. If a queue rejects messages, or would drop
+ * some that `allowsLoss` does not cover, they stay, and it fails with LeftoverMessagesError (3) after getting its
+ * bindings.
  */
 export async function restoreQueues(
   group: QueueGroup,
@@ -76,12 +67,7 @@ export async function restoreQueues(
   })
 }
 
-/**
- * Moves the messages of a temporary queue back to the queue being replaced, unless `findLoss` predicts that it would lose
- * some.
- *
- * @returns why the messages were not moved, as a clause; `undefined` on success
- */
+/** Returns why the messages were not moved, as a clause; `undefined` on success. */
 async function restoreBacklog(
   group: QueueGroup,
   member: QueueReplacement,
@@ -107,11 +93,7 @@ async function restoreBacklog(
   }
 }
 
-/**
- * Recreates the bindings that the journal has saved for a queue that was deleted while it was unavailable. Bindings
- * from an exchange that no longer exists, such as an auto-delete one, are skipped with a warning. If the missing
- * exchange is rmqctl's own `QUEUE.rmqctl`, it is declared and bound again instead.
- */
+/** The exchange of a saved binding may no longer exist, for example if it was auto-delete. */
 async function restoreSavedBindings({client, vhost}: QueueGroup, {item}: QueueReplacement): Promise<void> {
   for (const [source, saved] of groupBy(item.bindings ?? [], (binding) => binding.source)) {
     if (await exchanges.find(client, vhost, source)) await createBindings(client, saved)
@@ -120,12 +102,7 @@ async function restoreSavedBindings({client, vhost}: QueueGroup, {item}: QueueRe
   }
 }
 
-/**
- * Moves the last messages from a temporary queue to the redeclared queue: those that arrived between the move of the
- * backlog and the move of the bindings.
- *
- * @throws LeftoverMessagesError (3) if the redeclared queue rejects them
- */
+/** Moves the messages that arrived between the move of the backlog and that of the bindings. */
 async function moveRemainingMessages(group: QueueGroup, member: QueueReplacement): Promise<void> {
   for (let previousCount = Number.POSITIVE_INFINITY; ; ) {
     const remainingCount = await countReady(group.client, member.tempQueue)
@@ -156,13 +133,10 @@ function createLeftoverError(
 }
 
 /**
- * Returns a function that predicts whether a replaced queue would lose messages when they are moved back from its
- * temporary queue. It loads the current state of the virtual host, because messages, arguments and policies may have
- * changed since the replacement was planned.
+ * Loads the current state of the virtual host, because messages, arguments and policies may have changed since
+ * planning.
  *
- * @param destination whether to check the queues' new definitions (`planned`), or the queues as last listed on the
- *   broker (`live`)
- * @param candidates the replacements whose queues to load
+ * @param destination whether to check the queues' new definitions (`planned`), or the queues as last listed (`live`)
  */
 export async function loadDestinations(
   group: QueueGroup,
@@ -182,17 +156,11 @@ export async function loadDestinations(
 
 interface Destinations {
   destination: 'planned' | 'live'
-  /** The state of the virtual host with the redeclared queues, which are to receive the messages of their temporary queues. */
   state: VhostState
   /** The virtual host as it would be with the old definitions of the replaced queues, for comparing their limits. */
   oldState: VhostState
 }
 
-/**
- * Says, as a clause, why a redeclared queue would lose messages that are moved back from its temporary queue. Returns
- * `undefined` if it would not, or if `allowsLoss` is set and the checked queue has the planned definition. The messages
- * are counted only if the queue's limits could cause a loss.
- */
 async function findRestoreLoss(
   group: QueueGroup,
   member: QueueReplacement,

@@ -17,20 +17,14 @@ import {deleteTemporaryQueues} from './temporary_queue.js'
 
 type Phase = (group: QueueGroup) => Promise<unknown>
 
-/**
- * The rollback phase that waits for any shovels that are still moving messages of the queues being rolled back. Such a
- * shovel could otherwise move messages into a temporary queue that was found empty and is about to be deleted.
- */
+/** A running shovel could move messages into a temporary queue that was found empty and is about to be deleted. */
 const finishMoves: Phase = ({client, members}) =>
   finishPendingMoves(
     client,
     members.map(({item}) => item),
   )
 
-/**
- * The rollback phase that moves messages and bindings back from the temporary queues. A queue gets its bindings even if its
- * messages cannot be moved, so that its clients can work again.
- */
+/** A queue gets its bindings even if its messages cannot be moved back, so that its clients can work again. */
 const restoreService: Phase = (group) => {
   const {client} = group
   const requirements = {purpose: 'move the messages back', plugins: ['rabbitmq_shovel'], publishes: true} as const
@@ -49,11 +43,11 @@ const restoreService: Phase = (group) => {
 }
 
 /**
- * Ends failed or interrupted replacements, and moves the messages and bindings back from the temporary queues. A missing
- * queue is declared with its old definition. If the new queue exists already, it stays.
+ * Moves the messages and bindings back from the temporary queues. A missing queue is declared with its old definition,
+ * and a new queue stays.
  *
  * @returns the errors of the queues that could not be rolled back; their messages stay where they are
- * @throws LeaseLostError (3) if another rmqctl command has taken over
+ * @throws LeaseLostError (3) if another command has taken over
  */
 export async function rollBackQueues(
   context: GroupContext,
@@ -66,10 +60,9 @@ export async function rollBackQueues(
 }
 
 /**
- * Rolls back the queues of an interrupted replacement; see `rollBackQueues`.
+ * Rolls back the queues of an interrupted replacement.
  *
- * @param onItemDone is called for each queue with its outcome, or with the error that prevented its rollback
- * @throws LeaseLostError (3) if another rmqctl command has taken over the replacement
+ * @throws LeaseLostError (3) if another command has taken over
  */
 export async function abortQueues(
   run: ReplacementRun,

@@ -5,7 +5,6 @@ import type {ShovelOutcome} from '../../messages/move/route.js'
 import {type ChunkOptions, moveChunk} from '../../messages/move/shovel.js'
 import {generateTemporaryName} from '../../temporary.js'
 
-/** How long `ShovelScheduler` lets a shovel run alone. If it has not ended by then, the next shovel starts alongside it. */
 const headStartMs = 1000
 
 /**

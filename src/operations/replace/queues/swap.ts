@@ -15,10 +15,7 @@ import {findStaleReplicaRisk, listDownNodes} from './members.js'
 import {createPublisherCheck} from './publishers.js'
 import {loadDestinations} from './restore.js'
 
-/**
- * Thrown if a queue that looked empty and unbound is in use after all. It is unchanged, and its replacement must be repeated
- * using a temporary queue.
- */
+/** Thrown if a queue that looked empty and unbound is in use. It is unchanged, and must be retried. */
 export class TemporaryQueueNeededError extends ToolError {}
 
 /**
@@ -55,22 +52,13 @@ export async function swapQueues(group: QueueGroup): Promise<void> {
   })
 }
 
-/**
- * Returns the journal entry that tells crash recovery which request may have been interrupted while a queue was deleted
- * and redeclared. The action is `delete` if the old queue is a quorum queue, since only that type can be left half
- * deleted. Otherwise it is `create`.
- */
+/** Only a quorum queue can be left half deleted. */
 const toPendingRequest = ({item, queue}: QueueReplacement): PendingRequest => ({
   action: queue?.type === 'quorum' ? 'delete' : 'create',
   queue: item.name,
 })
 
-/**
- * Whether the old queue now has no bindings and passes `isEmptyAndUnused`.
- *
- * @throws ToolError (2) if its definition differs from the plan's, (69) if it is a quorum queue with a replica on a
- *   node that is down
- */
+/** @throws ToolError (2) if the queue differs from the plan, (69) if it has a replica on a node that is down */
 async function isUnused(group: QueueGroup, member: QueueReplacement): Promise<boolean> {
   const {client, vhost} = group
   const {item, queue} = member
@@ -81,12 +69,7 @@ async function isUnused(group: QueueGroup, member: QueueReplacement): Promise<bo
   return !isBound && isEmptyAndUnused(group, member)
 }
 
-/**
- * Deletes the queue being replaced if `condition` holds. If a retry or a rate limiter delays the request, `condition` is
- * tested again.
- *
- * @returns whether the queue was deleted
- */
+/** Returns whether the queue was deleted. If the request is delayed, `condition` is tested again. */
 async function deleteIf(
   group: QueueGroup,
   member: QueueReplacement,
@@ -100,10 +83,7 @@ async function deleteIf(
   return isDeleted === true
 }
 
-/**
- * Declares a deleted queue with its new definition. If that fails, redeclares it with the old one at once, since it would
- * otherwise be missing until the rollback, which waits for the rest of the `QueueGroup`.
- */
+/** After a failure, the old queue is redeclared at once, because the rollback waits for the rest of the group. */
 async function declareNewQueue(group: QueueGroup, member: QueueReplacement, node: string | undefined): Promise<void> {
   const {name, from, to} = member.item
   try {

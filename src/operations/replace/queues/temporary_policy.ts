@@ -21,15 +21,12 @@ export const temporaryQueuePolicy = {
 const setPolicy = ({client, journal}: ReplacementRun, name: string, pattern = temporaryQueuePolicy.pattern) =>
   policies.set(client, 'policies', journal.vhost, name, {...temporaryQueuePolicy, pattern})
 
-/**
- * Sets a top-priority policy on the temporary queues of a replacement, so that no other policy, such as one with a
- * length limit, applies to them. Operator policies still apply. Idempotent.
- */
+/** Sets a top-priority policy on the temporary queues. Operator policies still apply. Idempotent. */
 export const setTemporaryPolicy = (run: ReplacementRun): Promise<void> => setPolicy(run, toPolicyName(run))
 
 /**
- * Clears the policies of the temporary queues when a replacement ends. A temporary queue that remains, because it holds
- * messages that the new queue rejected, gets its own policy, named after it, so that no other policy drops those messages.
+ * Clears the policies of the temporary queues. One that remains, with messages that the new queue rejected, gets its
+ * own policy, so that no other policy drops them.
  */
 export async function clearTemporaryPolicies(run: ReplacementRun): Promise<void> {
   const {client, journal} = run

@@ -18,9 +18,8 @@ import {fetchReplicaArguments} from './members.js'
 import {setTemporaryPolicy} from './temporary_policy.js'
 
 /**
- * Creates a temporary queue for each old queue that needs one. It is a quorum queue, so that it survives the loss of a
- * node. A replacement fails (69) if the old queue is unavailable, or if `allowsLoss` is not set and an operator policy
- * could make the temporary queue lose messages.
+ * Creates the temporary queues, as quorum queues so that they survive the loss of a node. A replacement fails (69) if
+ * the old queue is unavailable or, without `allowsLoss`, if an operator policy puts the temporary queue at risk.
  */
 export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
   const {client, vhost, context} = group
@@ -63,11 +62,7 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
   )
 }
 
-/**
- * Tests that the user may declare the `QUEUE.rmqctl` exchanges, through which messages return to their queues, by
- * declaring them early. A missing permission then fails the replacement before any message is moved. Does nothing if
- * rmqctl can read the user's permissions instead.
- */
+/** Declares the lasting exchanges early, so that a missing permission fails before any message is moved. */
 async function proveLastingExchanges(group: QueueGroup, members: readonly QueueReplacement[]): Promise<void> {
   const {client} = group
   if (await canCheckPermissions(client, group.vhost)) return
@@ -75,12 +70,9 @@ async function proveLastingExchanges(group: QueueGroup, members: readonly QueueR
 }
 
 /**
- * Selects the queues being replaced that need a temporary queue and have none yet. Returns how many messages each has
- * to move, which is 0 for a stream.
- *
- * Only an empty classic queue without bindings can do without one: its count is current, and deleting it with
- * `if-empty` fails safely if a message arrives. A queue with bindings always needs one, to receive the messages that
- * are routed to it during the replacement.
+ * Counts the messages of the old queues that still need a temporary queue. Only an empty classic queue without bindings
+ * needs none: its count is current, `if-empty` fails safely if a message arrives, and no binding routes to it
+ * meanwhile.
  */
 async function countOldQueues(group: QueueGroup): Promise<Map<QueueReplacement, number>> {
   const {client} = group
@@ -96,10 +88,7 @@ async function countOldQueues(group: QueueGroup): Promise<Map<QueueReplacement, 
   return counts
 }
 
-/**
- * The last phase of a replacement: deletes the temporary queues, whose messages and bindings have been moved back. If
- * one has received a message since, this phase keeps it and records a failure (69) for its replacement.
- */
+/** Deletes the temporary queues. One that has received another message stays, and its replacement fails (69). */
 export const deleteTemporaryQueues = (group: QueueGroup): Promise<void> =>
   group.forEachJournaled(
     group.members.filter(({hasTempQueue}) => hasTempQueue),
