@@ -3,7 +3,7 @@ import {type Term, termMap} from '../../lib/erlang/term.js'
 import type {Effect} from '../parser/command_class.js'
 import {ApiCommand} from './api.js'
 
-/** A command that makes a change. `printOutcome` prints the result of `perform`. */
+/** A command that makes a change. */
 export abstract class ActionCommand<T extends typeof Command> extends ApiCommand<T> {
   static override effect: Effect = 'write'
 
@@ -15,10 +15,7 @@ export abstract class ActionCommand<T extends typeof Command> extends ApiCommand
   protected abstract perform(): Promise<Term | undefined> | Promise<void>
 }
 
-/**
- * Prints the `result` of a write command. If it is `undefined`, the JSON and YAML formatters print `{node, result: 'ok'}`,
- * and the others nothing.
- */
+/** Prints the result of a write command. Without one, only JSON and YAML print `{node, result: 'ok'}`. */
 export async function printOutcome(
   {printer, node}: ApiCommand<typeof Command>,
   result: Term | undefined,

@@ -19,20 +19,16 @@ import {BaseCommand, type CommandFlags} from './base.js'
 export type ApiFlags<T extends typeof Command> = CommandFlags<T> & {vhost: string}
 
 /**
- * A command that uses the management API. If the API is unreachable or lacks a feature, and --via is set, the command
- * can fall back to RabbitMQ's own CLI tool, such as rabbitmqctl, on a broker node. Commands that exist only in rmqctl
- * have no such fallback.
+ * A command that uses the management API. Unless it is an extension, it can fall back to the CLI tool (--via) if the
+ * API is unreachable or lacks a feature.
  */
 export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T> {
   static override singleClusterReason: string | undefined = undefined
-  /**
-   * The read command that shows this command's change, such as `list_users`. It is suggested if the outcome of a write is
-   * unknown.
-   */
+  /** The read command to suggest if the outcome of a write is unknown, such as `list_users`. */
   static verifyWith?: string
   /** Whether the command acts on one node. `flags.node` then names that node for the banner, also without -n. */
   static actsOnNode = false
-  /** Whether the command always acts on all virtual hosts. If so, --vhost is rejected with a usage error. */
+  /** Whether the command always acts on all virtual hosts, and so rejects --vhost. */
   static isForAllVhosts = false
   /** The default of --timeout in seconds. The environment and the profile take precedence over it. */
   static defaultTimeout?: number
@@ -42,10 +38,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   /** The parsed flags. `prepare` fills in the virtual host, node and timeout from the environment and the profile. */
   declare protected flags: ApiFlags<T>
-  /**
-   * The connection to the broker. `route()` creates it, unless an enclosing command such as `batch` supplies one.
-   * `prepare()` opens it.
-   */
+  /** Created by `route`, unless an enclosing command such as `batch` supplies it, and opened by `prepare`. */
   connection!: Connection
   readonly node: CommandNode = new CommandNode(this, () => this.flags.node)
   /** The value of --vhost on the command line. Unlike `flags.vhost`, it does not fall back to RMQCTL_VHOST or the profile. */
@@ -59,33 +52,22 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     return this.connection.client
   }
 
-  /**
-   * The timeouts and socket limits of the command's HTTP client: by default, the static `limits`. Override the getter if
-   * they depend on the flags.
-   */
+  /** Override this if the limits depend on the flags. */
   protected get limits(): Partial<ConnectionLimits> {
     return this.statics.limits
   }
 
-  /**
-   * Whether rmqctl restricts this command to the virtual host of --vhost, whereas the node's CLI tool would ignore the flag.
-   */
+  /** Whether rmqctl restricts this command to --vhost, whereas the CLI tool would ignore the flag. */
   protected get extendsVhostFlag(): boolean {
     return false
   }
 
-  /**
-   * Whether the command must not fall back to the node's CLI tool, for example because the tool would read a file on the
-   * wrong machine.
-   */
+  /** Whether the command must not fall back to the CLI tool, which might read a file on the wrong machine. */
   protected get avoidsVia(): boolean {
     return false
   }
 
-  /**
-   * Whether rmqctl was invoked under the name of a RabbitMQ CLI tool, such as `rabbitmqctl`, while the real tool is on
-   * the same machine (`via = "local"`). File paths then mean the same to both programs.
-   */
+  /** Whether rmqctl is in compatibility mode with `via = "local"`, so that the CLI tool sees the same files. */
   protected get hidesLocalTool(): boolean {
     return this.invocation.tool.isCompatibilityMode && this.connection.settings.via?.isLocal === true
   }
@@ -104,9 +86,6 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
       throw new UsageError("--force needs the node's CLI tool, which has no --if-exists: omit one of them")
   }
 
-  /**
-   * Runs the command through the API or the node's CLI tool (--via). With --if-exists, a missing object counts as success.
-   */
   override async run(): Promise<void> {
     const route = await this.route().catch((error) => {
       // An error in the command line is reported before one in the settings.
@@ -126,15 +105,11 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     }
   }
 
-  /** Finds the cluster that the command acts on, and the credentials. */
   protected resolveSettings(): Promise<Settings> {
     return resolveSettings(this.flags, this.context)
   }
 
-  /**
-   * Chooses how the command runs: over the management API (`http`), with the node's CLI tool (`via`), or without a broker
-   * (`local`).
-   */
+  /** Chooses how the command runs. `local` means without a broker. */
   protected async route(): Promise<'http' | 'via' | 'local'> {
     this.connection ??= new Connection(await this.resolveSettings())
     const narrowsVhost = this.explicitVhost !== undefined && this.extendsVhostFlag
@@ -172,11 +147,8 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   }
 
   /**
-   * Performs the dry run of a write command. Commands that print a plan override this method.
-   *
-   * A command that exists only in rmqctl (`isExtension`) runs up to its first write request, where the HTTP client
-   * throws `DryRunEnd`. Any other command only checks its JSON arguments, since rabbitmqctl's dry run needs no broker.
-   * In compatibility mode, this method does nothing.
+   * In a dry run, an extension runs up to its first write request, where the client throws `DryRunEnd`. Any other
+   * command only checks its JSON arguments, since rabbitmqctl's dry run needs no broker.
    */
   protected override async preview(): Promise<void> {
     const {effect, isExtension} = this.statics
@@ -186,33 +158,25 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
       if (value instanceof JsonSource) await parseJsonArgument(this.io, value)
   }
 
-  /**
-   * Arranges that the changes made so far are summarised on stderr if a signal such as Ctrl-C ends the command. Commands
-   * that track their own progress override this method.
-   */
+  /** Has the changes so far summarised on stderr if a signal ends the command. */
   protected reportInterruption(): void {
     this.connection.reportChangesOnShutdown(this.context, this.statics.verifyWith)
   }
 
-  /**
-   * Fails for `--timeout 0`, which leaves no time for any request. If the command `contactsApi`, tests the API, so that
-   * the node's CLI tool (--via) can take over if it is unreachable.
-   */
+  /** `--timeout 0` leaves no time for any request. The API is tested so that the CLI tool can take over. */
   protected async assertCanStart(contactsApi: boolean): Promise<void> {
     if (this.flags.timeout === 0) throw this.timeoutError()
     if (contactsApi) await this.via.assertApiResponds()
   }
 
-  /** Checks that the node of -n is running. @throws NodeNotRunning */
+  /** @throws NodeNotRunning */
   protected assertNode(node: string): Promise<void> {
     return nodes.assertRunning(this.client, node)
   }
 
   /**
-   * Prints the banner. On a terminal, a command that sets `verifyWith` adds the broker, unless it is local:
-   * `Deleting vhost "orders" on prod (https://mq.example:15671) ...`. Other commands add only the profile, unless it is
-   * `default`: `Listing vhosts on prod ...`. The banner is held back while the command may still fall back to the
-   * node's CLI tool, which prints a banner of its own.
+   * On a terminal, a command with `verifyWith` adds a remote broker to the banner, and others only the profile. The
+   * banner is held back while the command may still fall back to the CLI tool, which prints its own.
    */
   protected override announce(banner: string): void {
     const profile = this.connection.settings.profile === 'default' ? undefined : this.connection.settings.profile

@@ -26,16 +26,10 @@ import {NodeTool} from '../via/node_tool.js'
 
 export type CommandFlags<T extends typeof Command> = InferredFlags<typeof globalFlags & typeof tableFlags & T['flags']>
 
-/**
- * The base of every command: its arguments and flags, and the order of its steps. Extend it directly for a command that
- * needs no broker.
- */
+/** The base of every command. Extend it directly for a command that needs no broker. */
 export abstract class BaseCommand<T extends typeof Command> extends Command {
   static override examples: Command.Example[] = ['<%= config.bin %> <%= command.id %>']
-  /**
-   * Whether the command reads or writes; required. RMQCTL_DRY_RUN skips a write, and a write to several clusters needs
-   * --yes.
-   */
+  /** Required. RMQCTL_DRY_RUN skips a write, and a write to several clusters needs --yes. */
   static effect: Effect
   /**
    * Whether the first argument is a file that the command writes. Such a command is skipped under RMQCTL_DRY_RUN, and
@@ -46,19 +40,12 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   static section = 'Other'
   /** The pages of RabbitMQ's documentation that the help links to, as paths below rabbitmq.com/docs. */
   static guides: string[] = []
-  /**
-   * How the management API limits the command. The help prints this text after "HTTP API limitations:", and adds a full
-   * stop.
-   */
+  /** The text that the help prints after "HTTP API limitations:", without a full stop. */
   static limitation?: string
-  /**
-   * The user tag or permission that the command needs, such as `the administrator tag`. The help prints it after
-   * "Requires". The special value `no broker` marks a command that does not contact a broker.
-   */
+  /** The text that the help prints after "Requires", such as `the administrator tag`, or else `no broker`. */
   static access?: string
   /** The meanings of exit codes that are particular to this command, for its help. */
   static exits: Partial<Record<ExitName, string>> = {}
-  /** Whether the command exists only in rmqctl, not in RabbitMQ's CLI tools. */
   static isExtension = false
   /** Why the management API cannot serve the command, as a clause; `undefined` if it can. */
   static viaReason?: string
@@ -66,10 +53,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   static singleClusterReason: string | undefined = 'it does not contact a broker'
   /** Whether all arguments and flags after the command's name belong to another command, as with `await`. */
   static wrapsCommand = false
-  /**
-   * Whether the command runs even with --dry-run. Set it for a check whose result is its exit code: a skipped check
-   * would exit with 0, and so seem to have passed.
-   */
+  /** Set this for a check whose result is its exit code: if --dry-run skipped it, it would seem to have passed. */
   static ignoresDryRun = false
   /** Whether the command is a health check that implements `--formatter nagios`, with `printer.printCheck`. */
   static supportsNagios = false
@@ -84,23 +68,17 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   printer!: Printer
   protected via!: NodeTool
 
-  /**
-   * The standard streams. Use them instead of oclif's `log`, which would not redact secrets or keep the output of a batch
-   * in order.
-   */
+  /** Use this instead of oclif's `log`, which would not redact secrets or keep the output of a batch in order. */
   get io(): Io {
     return this.context.io
   }
 
-  /** The command's own class, typed so that static members such as `effect` can be read with the subclass's overrides. */
+  /** The command's own class, typed so that its static members can be read. */
   protected get statics() {
     return this.ctor as typeof BaseCommand
   }
 
-  /**
-   * The connection flags in use, such as `--profile prod`. Commands suggested to the user include them, to reach the same
-   * broker.
-   */
+  /** The connection flags in use, such as `--profile prod`, which suggested commands need to reach the same broker. */
   protected get connectionArgs(): string[] {
     return this.scope.inherited?.args ?? toConnectionArgs(this.invocation.options)
   }
@@ -114,10 +92,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     return this.flags['dry-run'] && !this.statics.ignoresDryRun
   }
 
-  /**
-   * Whether the node's CLI tool reads stdin for this command line. By default, that is so if an argument marked with
-   * `secret`, such as the password of `add_user`, is omitted, because the tool then asks for it.
-   */
+  /** Whether the CLI tool reads stdin for this command line, as it does to ask for an omitted `secret` argument. */
   protected get toolReadsStdin(): boolean {
     return Object.entries(this.ctor.args).some(([name, arg]) => 'secret' in arg && this.args[name] === undefined)
   }
@@ -159,7 +134,6 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     for (const source of argValues.filter(isJsonFile)) source.text = await readJsonFile(this.io, source.path)
   }
 
-  /** Runs the command's steps: validate, prepare, banner, preflight, and then work or, with --dry-run, preview. */
   async run(): Promise<void> {
     const {printer} = this
     for (const name of Object.keys(ignoredFlags))
@@ -185,18 +159,14 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   /** Checks what oclif's settings, such as `required`, `options` and `exclusive`, cannot express. @throws UsageError */
   protected validate(): void {}
 
-  /** Fetches the data that the command needs before it prints its banner. By default, it does nothing. */
+  /** Fetches the data that the command needs before it prints its banner. */
   protected async prepare(): Promise<void> {}
 
-  /** The line that announces the operation. It may depend on the broker's version. */
+  /** The line that announces the operation, such as `Adding vhost "orders" ...`. */
   protected banner(): Promise<string> | string | undefined {
     return undefined
   }
 
-  /**
-   * Prints the line that announces the operation, such as `Adding vhost "orders" ...`. On a terminal, `ApiCommand` may
-   * add the broker's name.
-   */
   protected announce(banner: string): void {
     this.printer.printBanner(banner)
   }
@@ -206,12 +176,9 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     return 'Nothing to list.'
   }
 
-  /** Checks the command's preconditions on the broker before `work` or `preview` is called. By default, it does nothing. */
   protected async preflight(): Promise<void> {}
 
-  /**
-   * Runs in place of `work` under --dry-run. Override it to run the checks that `work` makes before its first change.
-   */
+  /** Runs in place of `work` under --dry-run, to make the checks that precede the first change. */
   protected async preview(): Promise<void> {}
 
   protected abstract work(): Promise<void>
@@ -227,17 +194,13 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   }
 
   /**
-   * Rethrows the error for `main` to report. oclif's own `catch` would set `process.exitCode`, which would be wrong if the
-   * command is then repeated successfully, as by `rmqctl await`.
+   * oclif's `catch` would set `process.exitCode`, which is wrong if `rmqctl await` repeats the command successfully.
    */
   protected override async catch(error: Error): Promise<void> {
     throw error
   }
 
-  /**
-   * Overrides oclif's `warn` to print through `io.warn`, which redacts secrets, and in compatibility mode prints only
-   * if stderr is a terminal.
-   */
+  /** Unlike oclif's method, this redacts secrets, and in compatibility mode prints only if stderr is a terminal. */
   override warn(input: Error | string): Error | string {
     this.io.warn(`Warning: ${input instanceof Error ? input.message : input}`)
     return input

@@ -5,10 +5,7 @@ import type {Effect} from '../parser/command_class.js'
 import {timeout} from '../parser/flags.js'
 import {ApiCommand} from './api.js'
 
-/**
- * A health check, which reports its result through the exit code. -s suppresses its plain-text output, unless the
- * result sets `ignoresSilent`.
- */
+/** A health check, which reports its result through the exit code. */
 export abstract class CheckCommand<T extends typeof Command> extends ApiCommand<T> {
   static override effect: Effect = 'read'
   static override section = 'Monitoring, observability and health checks'
@@ -26,10 +23,6 @@ export abstract class CheckCommand<T extends typeof Command> extends ApiCommand<
     await this.printer.printCheck(await this.probe())
   }
 
-  /**
-   * Runs the health check, and returns its result.
-   *
-   * @throws ToolError if the broker does not respond
-   */
+  /** @throws ToolError if the broker does not respond */
   protected abstract probe(): Promise<CheckResult>
 }

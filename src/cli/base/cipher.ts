@@ -52,7 +52,6 @@ interface CipherMessages {
   value: string
 }
 
-/** Either the encryption or the decryption of a secret for RabbitMQ's configuration, with its error messages. */
 interface CipherOperation {
   messages: CipherMessages
   convert(value: string, passphrase: string, method: EncryptionMethod): Promise<Term>
@@ -69,11 +68,7 @@ export const encryption: CipherOperation = {
   convert: async (text, passphrase, method) => encrypt(encodeTerm(parseLiteralTerm(text)), passphrase, method),
 }
 
-/**
- * Creates the operation that decrypts a value to an Erlang term.
- *
- * @param toBase64 extracts the Base64 ciphertext from the user's input
- */
+/** Creates the operation that decrypts a value to an Erlang term. `toBase64` extracts the ciphertext from the input. */
 export const createDecryption = (toBase64: (value: string) => string): CipherOperation => ({
   messages: {
     missingValue: 'not enough arguments: Please provide a value to decode and a passphrase',
@@ -86,7 +81,6 @@ export const createDecryption = (toBase64: (value: string) => string): CipherOpe
   convert: async (value, passphrase, method) => decodeTerm(await decrypt(toBase64(value), passphrase, method)),
 })
 
-/** A command that encrypts or decrypts one value. */
 export abstract class CipherCommand extends BaseCommand<typeof CipherCommand> {
   static override section = 'Configuration and Environment'
   static override guides = ['configure#configuration-encryption']
@@ -100,11 +94,6 @@ export abstract class CipherCommand extends BaseCommand<typeof CipherCommand> {
 
   protected abstract readonly operation: CipherOperation
 
-  /**
-   * Checks the arguments and flags.
-   *
-   * @throws UsageError if the value to decrypt is missing, or the cipher, hash or number of iterations is unsupported
-   */
   protected override validate() {
     const {messages} = this.operation
     if (messages.missingValue !== undefined && this.args.value === undefined)

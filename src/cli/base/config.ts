@@ -20,10 +20,7 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
   protected file = ''
   #assertEditable: ProfileCheck = () => {}
 
-  /**
-   * The connection flags inherited from an enclosing `batch` command. A command that edits the configuration file inherits
-   * only --config, because it would save flags such as --url in the profile.
-   */
+  /** An edit inherits only --config from a `batch`, because it would save flags such as --url in the profile. */
   protected override get inheritedFlags() {
     const flags = super.inheritedFlags
     if (this.statics.effect === 'read') return flags
@@ -35,15 +32,11 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
       throw new UsageError('--profile is not supported here: pass the profile name as an argument')
   }
 
-  /** Reads the config file. @throws ConfigError */
+  /** @throws ConfigError */
   protected profiles({mayBeMissing = false} = {}): Promise<Profiles> {
     return readProfiles(this.flags, this.context, mayBeMissing)
   }
 
-  /**
-   * Prints objects as rows. If there are none, the `table` and `aligned` formatters print nothing, and the others print
-   * an empty list.
-   */
   protected async printTable<R extends object>(rows: readonly R[]): Promise<void> {
     if (rows.length > 0) await this.printer.printRows(rows.map((row) => Object.entries(row)))
     else if (this.printer.formatterName !== 'table' && this.printer.formatterName !== 'aligned')
@@ -51,10 +44,9 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
   }
 
   /**
-   * Reads the profiles of rmqctl's configuration file, and checks that the file can be rewritten. Call it before `saveEdit`.
+   * Reads the profiles, and checks that the file can be rewritten. Call it before `saveEdit`.
    *
-   * @param assertEditable throws if the profiles rule out the edit; called now, and again by `saveEdit` while the file is
-   *   locked
+   * @param assertEditable throws if the profiles rule out the edit; called now, and again while the file is locked
    */
   protected async prepareEdit(assertEditable: ProfileCheck): Promise<Profiles> {
     const profiles = await this.profiles({mayBeMissing: true})
@@ -65,11 +57,7 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
     return profiles
   }
 
-  /**
-   * Rewrites rmqctl's configuration file under a lock, to change one profile.
-   *
-   * @param edit maps the file's current text to the new text; `location` is `The profile "NAME" in FILE`, for error messages
-   */
+  /** Changes one profile under a lock. `location` is `The profile "NAME" in FILE`, for error messages. */
   protected async saveEdit(profile: string, edit: (text: string, location: string) => string): Promise<void> {
     const {context, file} = this
     await rewriteFile(context.shutdown, file, async (text) => {

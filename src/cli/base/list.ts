@@ -22,19 +22,14 @@ import {workOrWatch} from './watch.js'
 /** The -V flag, which prints all columns in the list commands of RabbitMQ's plugins, such as `list_mqtt_connections`. */
 export const verboseFlag = {verbose: Flags.boolean({char: 'V', summary: 'Print all columns'})}
 
-/**
- * The columns of a plugin's list command, such as `list_mqtt_connections`, on one RabbitMQ version. The command prints
- * `all` with -V, and `defaults` without it.
- */
+/** The columns of a plugin's list command on one RabbitMQ version: `all` with -V, and `defaults` without it. */
 interface ColumnSet {
   all: readonly string[]
   defaults: readonly string[]
 }
 
 export interface PluginColumnSets {
-  /**
-   * The columns for older RabbitMQ versions. They replace `current` if the node lacks the `Capability` that `without` names.
-   */
+  /** The columns for a node that lacks the capability that `without` names. */
   legacy?: ColumnSet & {without: Capability}
   current: ColumnSet
 }
@@ -51,16 +46,13 @@ interface Listing {
   vhost?: string
 }
 
-/** How many rows of a long list are buffered before they are printed as one part; see `ListCommand.#fetchAndPrintEarly`. */
+/** How many rows of a long list are buffered before they are printed as one part. */
 const maxHeldItems = 10_000
 
-/**
- * With --timeout, how long to wait for a slow reader of stdout, such as a pager, before fetching the next part of a list. A
- * longer wait could use up the time for the remaining requests.
- */
+/** With --timeout, how long to wait for a slow reader of stdout before fetching the next part of a list. */
 const maxDrainMs = 200
 
-/** A command that prints a table. A subclass defines `columns`, and implements `items` to fetch one object for each row. */
+/** A command that prints a table. A subclass defines `columns`, and implements `items`. */
 export abstract class ListCommand<T extends typeof Command, R extends object> extends ApiCommand<T> {
   static override effect: Effect = 'read'
   static override defaultFormatter: FormatterName = 'table'
@@ -93,22 +85,13 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
    */
   static growsWithTopology = false
 
-  /**
-   * The default columns for the `aligned` formatter, which a terminal uses. Set them if `defaultColumns` include some
-   * that the API lacks or that never vary.
-   */
+  /** The default columns on a terminal. Set them if some `defaultColumns` are missing from the API or never vary. */
   static interactiveColumns?: string[]
 
-  /**
-   * If set, the fetched objects are passed to this callback and not printed. `report` and `runFleet` use it to combine
-   * lists.
-   */
+  /** If set, receives the fetched objects instead of the printer, so that lists can be combined. */
   collect?: (items: R[]) => void
 
-  /**
-   * If set, these objects are printed and none are fetched. `report` fetches a list once for the whole cluster, and then
-   * sets this to the objects of one virtual host at a time.
-   */
+  /** If set, these objects are printed and none are fetched, so that `report` fetches a list only once. */
   collected?: R[] | undefined
 
   /** Set by `report`, which lists only virtual hosts that exist, so that an empty list needs no explanation. */
@@ -116,7 +99,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
 
   declare protected flags: ApiFlags<T> & ListFlags
   protected query!: ListQuery
-  /** For a list that has the -V flag: the columns to print with and without -V, on current and on older RabbitMQ versions. */
+  /** Set by a list that has the -V flag. */
   protected readonly columnSets?: PluginColumnSets
   #printedColumns: string[] = []
 
@@ -137,10 +120,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     this.query.parseColumns((this.args as {column?: string[]}).column)
   }
 
-  /**
-   * The noun and the virtual host for the banner (`Listing queues for vhost / ...`) and for the text that replaces an empty
-   * table (`No queues in vhost /.`). If it is `undefined`, there is no banner.
-   */
+  /** The words for the banner and for the text that replaces an empty table; `undefined` for no banner. */
   protected abstract readonly listing: Listing | undefined
 
   protected override banner(): Promise<string> | string | undefined {
@@ -165,20 +145,12 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     return [...(this.statics.args?.column ? ['request fewer columns'] : []), ...super.sizeAdvice]
   }
 
-  /**
-   * Whether --vhost restricts a normally cluster-wide list to one virtual host. Only rmqctl does this: RabbitMQ's CLI
-   * tools ignore the flag for such lists.
-   */
+  /** RabbitMQ's CLI tools ignore --vhost for a cluster-wide list. */
   protected override get extendsVhostFlag(): boolean {
     return this.query.vhostFilter !== undefined && !this.invocation.tool.isCompatibilityMode
   }
 
-  /**
-   * Returns the names of the columns to print.
-   *
-   * @param requested the columns named on the command line. The -V flag, where a list has it, overrides them with all
-   *   columns.
-   */
+  /** @param requested the columns named on the command line, which -V overrides */
   protected async chooseColumns(requested?: string[]): Promise<string[]> {
     const isVerbose = this.invocation.options.has('verbose')
     if (this.columnSets && (isVerbose || !requested)) {
@@ -222,12 +194,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     await this.#printItems(names, items, {isContinued})
   }
 
-  /**
-   * Fetches and filters the objects to list. Meanwhile it prints them in parts of `maxHeldItems`, provided that the
-   * formatter is table, csv, json or json_stream, and none of --sort, --reverse, --limit and `collect` is set.
-   *
-   * @returns the objects that remain to be printed, and whether any were printed before them
-   */
+  /** Prints a long list in parts while fetching it, if its order and the formatter allow, and returns the rest. */
   async #fetchAndPrintEarly(names: string[], fields: string[]): Promise<{unprinted: R[]; isContinued: boolean}> {
     const {query} = this
     const canPrintEarly = !this.collect && query.isNaturalOrder && this.printer.canPrintInParts
@@ -282,9 +249,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     return toRow(this.query.columns, names, item, this.printer.isPlain)
   }
 
-  /**
-   * Returns the group of a row, such as a consumer's queue, for the lists that rabbitmqctl prints as one sublist per group.
-   */
+  /** Returns the group of a row, such as a consumer's queue, if rabbitmqctl prints one sublist per group. */
   protected groupOf?(item: R): string
 
   #printItems(names: readonly string[], items: readonly R[], part: ListPart = {}): Promise<void> {
@@ -294,10 +259,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     return this.printer.printGroups(groups.map((group) => group.map(toItemRow).map(rowToTerm)))
   }
 
-  /**
-   * Prints the objects fetched from several clusters as one list, to the streams of `context`. Each object must have a
-   * `profile` field.
-   */
+  /** Prints the objects of several clusters as one list. Each must have a `profile` field. */
   async printMerged(context: Context, items: readonly R[]): Promise<void> {
     this.context = context
     const names = [...new Set(['profile', ...this.#printedColumns])]

@@ -38,10 +38,7 @@ export const queueTypeFlag = {
   }),
 }
 
-/**
- * The base of the `migrate` commands (blue-green migration). `this.old` is the old cluster. `this.client` connects to the
- * new cluster, which also stores the state of the migration.
- */
+/** The base of the `migrate` commands. `client` connects to the new cluster, which stores the migration's state. */
 export abstract class MigrationCommand<T extends typeof Command> extends ApiCommand<T> {
   static override isExtension = true
   static override state = 'beta'
@@ -54,10 +51,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
 
   declare protected flags: ApiFlags<T> & InferredFlags<typeof clusterFlags & typeof queueTypeFlag>
   protected old!: OldCluster
-  /**
-   * The migration's shovels between the queues of the old and the new cluster, as read when the command started. Only those
-   * of `selectedVhost` are included, if that is set.
-   */
+  /** The migration's shovels in `selectedVhost`, as read when the command started. */
   protected stored!: StoredLinks
   protected readonly planRunner = new PlanRunner(this, {
     compare: (options) => this.compare(options),
@@ -69,7 +63,6 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     return {old: this.old.client, new: this.client}
   }
 
-  /** The flags to pass to the `PlanRunner` that copies the definitions, such as --allow-data-loss. By default, there are none. */
   protected get planFlags(): PlanFlags {
     return {}
   }
@@ -85,10 +78,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     this.old = await OldCluster.connect(this.context, this.flags.from, flags, this.isDryRun)
   }
 
-  /**
-   * What this step of the migration needs from the clusters, for `preflightMigration`. By default, the step starts no
-   * shovels.
-   */
+  /** What this step of the migration needs from the clusters. */
   protected get step(): MigrationStep {
     return {destinations: []}
   }
@@ -137,27 +127,23 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   }
 
   /**
-   * Runs `check`, which tests the precondition of a later write, and may read both the old and the new cluster.
-   *
-   * @returns a guard for `HttpClient.withGuard`. The guarded client runs `check` again before a write if a retry or a
-   *   rate limiter has meanwhile delayed a request to either cluster.
+   * Runs `check`, the precondition of a later write, which may read both clusters. Returns a guard for
+   * `HttpClient.withGuard`, which repeats it if a retry or a rate limiter has delayed a request to either cluster.
    */
   protected runCheck(check: () => Promise<unknown>) {
     const sumSince = (ms: number) => this.client.delays.sumSince(ms) + this.old.client.delays.sumSince(ms)
     return runCheck({delays: {sumSince}}, check)
   }
 
-  /** Prints the command's outcome, such as `Migration finished.`, to stdout, or to stderr with `--formatter json`. */
   protected printConclusion(sentence: string): void {
     if (this.printer.formatterName === 'json') this.io.warn(sentence)
     else this.io.log(sentence)
   }
 
   /**
-   * Plans the copying of the old cluster's definitions to the new cluster, for the virtual host of --vhost or else for
-   * all. Objects that the new cluster already has are left unchanged, since other applications may use them. There are
-   * two exceptions: a user without permissions, as after an interrupted copy, gets the limits that it lacks, and
-   * --queue-type updates existing virtual hosts.
+   * Plans the copying of the old cluster's definitions. Objects that the new cluster already has are left unchanged,
+   * since other applications may use them. There are two exceptions: a user without permissions, as after an
+   * interrupted copy, gets the limits that it lacks, and --queue-type updates existing virtual hosts.
    *
    * @returns the `Comparison`, and `closingNotes`, which name what is not copied or differs between the clusters
    */

@@ -4,10 +4,7 @@ import {preflight, type Requirements} from '../../operations/preflight.js'
 import {type GuardOptions, PartitionGuard, withFinalPartitionCheck} from '../../operations/state/partitions.js'
 import {ApiCommand} from './api.js'
 
-/**
- * A command that changes one cluster in several steps, and so can succeed in part. It checks its `requirements` before
- * the first step, and checks for a network partition before the first and after the last.
- */
+/** A command that changes one cluster in several steps, and so can succeed in part. */
 export abstract class MultiStepCommand<T extends typeof Command> extends ApiCommand<T> {
   static override isExtension = true
   static override effect = 'write' as const
@@ -19,7 +16,7 @@ export abstract class MultiStepCommand<T extends typeof Command> extends ApiComm
     return undefined
   }
 
-  /** The options of the guard against network partitions; `undefined` if this command line needs no guard. */
+  /** Is `undefined` if this command line needs no guard against network partitions. */
   protected get partitionGuard(): GuardOptions | undefined {
     return {}
   }

@@ -23,7 +23,6 @@ export abstract class PluginsCommand<T extends typeof Command> extends ApiComman
   protected abstract readonly action: PluginAction
   #active: plugins.Plugin[] = []
 
-  /** The plugins on the command line. */
   protected get names(): string[] {
     return (this.args as {plugin?: string[]}).plugin ?? []
   }
@@ -39,11 +38,7 @@ export abstract class PluginsCommand<T extends typeof Command> extends ApiComman
     return this.connection.settings.kubernetes ? 'via' : route
   }
 
-  /**
-   * Reads the node's plugins through the API, to see whether they are already enabled or disabled as the command asks.
-   *
-   * @throws ToolError (69) that asks for --via if a plugin would have to change, or if the API cannot tell
-   */
+  /** @throws ToolError (69) that asks for --via if a plugin would have to change, or if the API cannot tell */
   protected override async prepare(): Promise<void> {
     const {viaReason} = PluginsCommand
     // The API does not list the plugins that --all would enable, and disabling all is always a change.

@@ -13,11 +13,8 @@ import {printOutcome} from './action.js'
 import {ApiCommand, type ApiFlags} from './api.js'
 
 /**
- * A command that removes one object by name. Outside compatibility mode, it can instead remove all objects that --match
- * and --where select. Without --yes it only lists the selected objects. Its `flags` include `bulkFlags`.
- *
- * With --match or --where, the first argument is omitted although it is `required` (see `getArgDefinitions`), and the
- * usual banner is not printed.
+ * A command that removes one object by name, or all that --match and --where select (`bulkFlags`). With those flags,
+ * the first argument is omitted although it is `required`.
  */
 export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCommand<T> {
   static override effect: Effect = 'write'
@@ -35,7 +32,6 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
   /** The conditions of --match and --where; `undefined` if the command line names one object. */
   protected selection: Selection | undefined
 
-  /** The functions that list and remove this command's objects, such as queues, when --match or --where is given. */
   protected abstract readonly targets: RemovalTargets<R>
 
   /** Removes the object that the command line names. Returns the result to print, if there is one. */

@@ -4,7 +4,7 @@ import {timeout} from '../parser/flags.js'
 import {ApiCommand, type ApiFlags} from './api.js'
 import {workOrWatch} from './watch.js'
 
-/** A command that reports on one node: that of -n, or else the one that serves its requests. */
+/** A command that reports on one node: that of -n, or else the serving node. */
 export abstract class StatusCommand<T extends typeof Command> extends ApiCommand<T> {
   static override effect = 'read' as const
   static override section = 'Monitoring, observability and health checks'

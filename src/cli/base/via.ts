@@ -15,10 +15,7 @@ export abstract class ViaCommand<T extends typeof Command> extends BaseCommand<T
   static override viaReason: string
   static columns: Record<string, true> = {}
 
-  /**
-   * Validates the command line, and runs the command with the node's CLI tool. That tool prints the banner and the
-   * result.
-   */
+  /** The CLI tool prints the banner and the result. */
   override async run(): Promise<void> {
     this.validate()
     await this.work()

@@ -8,11 +8,7 @@ import {ApiCommand} from './api.js'
 
 const pollMs = 500
 
-/**
- * Polls until there is no more reason to wait. A long wait shows the current reason as its progress.
- *
- * @param findBlocker returns a sentence, or `undefined` when the wait is over
- */
+/** Polls until `findBlocker` returns `undefined`. A long wait shows its last sentence as progress. */
 export async function waitFor(io: Io, findBlocker: () => Promise<string | undefined>): Promise<void> {
   let lastBlocker = ''
   const describe = () => lastBlocker && `Waiting: ${lastBlocker}`
@@ -43,10 +39,7 @@ export abstract class WaitCommand<T extends typeof Command> extends ApiCommand<T
     if (this.printer.isObjectFormat) await this.printer.printValue(termMap({node: `${this.flags.node}`, result: 'ok'}))
   }
 
-  /**
-   * Queries the broker. Returns a sentence that says why the command is still waiting, or `undefined` when the wait is
-   * over.
-   */
+  /** Returns a sentence that says why the command is still waiting, or `undefined` when the wait is over. */
   protected abstract findBlocker(): Promise<string | undefined>
 
   protected async createWaitError(): Promise<ToolError> {
@@ -54,7 +47,6 @@ export abstract class WaitCommand<T extends typeof Command> extends ApiCommand<T
     return this.printer.createError(message, {message, node: `${this.flags.node}`, result: 'error'}, 'unavailable')
   }
 
-  /** Prints that there are no other nodes to wait for, because the cluster has a single node. */
   protected async printDoesNotApply(): Promise<void> {
     if (this.printer.isObjectFormat)
       await this.printer.printValue(termMap({message: `${singleNodePrefix} check does not apply`, result: 'ok'}))

@@ -11,11 +11,7 @@ import {describeTopic} from '../parser/tools.js'
 import {parseGlobalFlags} from '../parser/values.js'
 import {type CompletionScope, type Completions, completeValue} from './values.js'
 
-/**
- * Finds the tab completions for the last of `tokens`, the words of the command line up to the cursor.
- *
- * @throws ToolError for invalid settings
- */
+/** Completes the last of `tokens`, the words up to the cursor. @throws ToolError for invalid settings */
 export async function findCandidates(context: Context, program: Program, tokens: string[]): Promise<Completions> {
   const {tool} = program
   const precedingTokens = tokens.slice(0, -1)
@@ -77,7 +73,6 @@ function completeFlagValue(name: string, prefix: string, scope: Scope): Promise<
   return completeValue({...scope, name, isArgument: false, prefix})
 }
 
-/** Removes the candidates that would be parsed as flags, such as a queue named `-x`. */
 const omitFlagLikeValues = (completions: Completions): Completions => ({
   ...completions,
   candidates: completions.candidates.filter(({value}) => !isFlag(value)),
@@ -93,7 +88,6 @@ function completeCommand({manifest, tool, topic, name}: Invocation): Completions
   return {candidates: [...commands, ...topics]}
 }
 
-/** Completes a flag name, or its value after `=`. */
 async function completeFlag(prefix: string, scope: Scope): Promise<Completions> {
   const {flagDefinitions, scanned} = scope
   const equalsIndex = prefix.indexOf('=')

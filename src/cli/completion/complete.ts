@@ -18,12 +18,11 @@ const noFilesDirective = 4
 const noCompletions: Completions = {candidates: []}
 
 /**
- * Prints the completions for a command line: one candidate per line, then `:` and a numeric directive for the shell. It
- * prints no errors, never prompts for a password and runs no `password_command`. With `RMQCTL_TAB_REFRESH` set, it only
- * refreshes the cached names.
+ * Prints one candidate per line, then `:` and a numeric directive for the shell. It prints no errors, never prompts for
+ * a password and runs no `password_command`.
  *
- * @param tokens the arguments after the program name; the last one is completed. bash passes them in `COMP_LINE`
- *   instead, and the only token is the text that it will replace.
+ * @param tokens the arguments, of which the last is completed. bash passes them in `COMP_LINE` instead, and the only
+ *   token is the text that it will replace.
  */
 export async function printCompletions(context: Context, program: Program, tokens: readonly string[]): Promise<number> {
   const {io, env} = context
@@ -55,9 +54,8 @@ async function completeTokens(tokens: string[], findCompletions: FindCompletions
 }
 
 /**
- * Completes the command line in bash's `COMP_LINE`. bash replaces only the last part of a word (`replacedText`), so the
- * candidates are cut to match: for `--vhost=pr`, the candidate is `prod` and not `--vhost=prod`. They are also escaped,
- * because bash inserts them verbatim.
+ * bash replaces only the last part of a word, so the candidates are cut to match: for `--vhost=pr`, the candidate is
+ * `prod`. They are also escaped, because bash inserts them verbatim.
  */
 async function completeBashLine(
   [replacedText = '']: string[],
@@ -81,7 +79,6 @@ async function completeBashLine(
   return {lines, offer}
 }
 
-/** Appends the summaries to the values, truncated to the width of the terminal. */
 function formatWithSummaries(candidates: readonly CompletionCandidate[], columns: number): string[] {
   const width = maxOf(candidates.map(({value}) => measureWidth(value)))
   return candidates.map(({value, summary}) => {

@@ -4,14 +4,9 @@ import {resolveSettings, type Settings} from '../../config/resolve.js'
 import type {Context} from '../../output/context.js'
 import {failureBackoffMs, type NameSource, refreshCache, withNameCache} from './name_cache.js'
 
-/**
- * The time limit for a tab completion that asks the broker for names, including rmqctl's startup. `RMQCTL_TAB_MS` overrides
- * it.
- */
+/** The time limit for a completion, including rmqctl's startup. */
 const defaultTimeoutMs = 500
-/**
- * The least time that tab completion gives the broker to return names, even if rmqctl's startup has used up the time limit.
- */
+/** The least time that the broker gets, even if the startup has used up the time limit. */
 const minTimeoutMs = 200
 
 interface NameQuery {
@@ -20,15 +15,11 @@ interface NameQuery {
   context: Context
 }
 
-/**
- * The timeout for refreshing the cache of names in the background. It is shorter than `failureBackoffMs`, during which no
- * further refresh starts, so that two cannot overlap.
- */
+/** This is shorter than `failureBackoffMs`, so that two refreshes cannot overlap. */
 const backgroundTimeoutMs = failureBackoffMs - 2000
 
 /**
- * Returns the names of objects on the broker that begin with a prefix. Cached names are used if they are recent, or if
- * the request fails. If the broker is too slow, a background process fills the cache for the next completion.
+ * Returns the names that begin with a prefix, from the cache if they are recent or if the request fails.
  *
  * @throws ToolError for unusable settings, including a password that requires a prompt or a command
  */
@@ -42,10 +33,7 @@ export async function fetchNames(kind: NameKind, query: NameQuery): Promise<read
 const getTimeLeftMs = (env: NodeJS.ProcessEnv) =>
   Math.max((Number(env.RMQCTL_TAB_MS) || defaultTimeoutMs) - performance.now(), minTimeoutMs)
 
-/**
- * Starts a background process that refreshes the cached names. The flags may include a password, so they are passed in the
- * environment, which other users cannot read.
- */
+/** The flags may include a password, so they are passed in the environment, which other users cannot read. */
 async function startRefresh(kind: NameKind, {prefix, flags, context}: NameQuery): Promise<void> {
   const {spawnProgram} = await import('../../config/executables.js')
   const env = {...context.env, RMQCTL_TAB_REFRESH: JSON.stringify({kind, prefix, flags})}
@@ -54,12 +42,7 @@ async function startRefresh(kind: NameKind, {prefix, flags, context}: NameQuery)
   child.on('error', () => {}).unref()
 }
 
-/**
- * Fetches and caches object names for tab completion. It runs in the background process that `startRefresh` starts.
- *
- * @param job the value of `RMQCTL_TAB_REFRESH`: the object type, the typed prefix and the connection flags, as JSON
- * @throws ToolError
- */
+/** Refreshes the cache in the background process. `job` is the value of `RMQCTL_TAB_REFRESH`. @throws ToolError */
 export async function refreshNames(context: Context, job: string): Promise<void> {
   const {kind, ...query} = JSON.parse(job) as NameQuery & {kind: NameKind}
   const source = await createSource(kind, {...query, context}, () => backgroundTimeoutMs)
@@ -80,7 +63,7 @@ async function createSource(
   return {cacheKey: await buildCacheKey(settings, kind), prefix, request}
 }
 
-/** Builds the key of a cached list of names. It includes the user, because different users see different names. */
+/** The key includes the user, because different users see different names. */
 async function buildCacheKey({targets, vhost}: Settings, kind: NameKind): Promise<string> {
   const identities = await Promise.all(
     targets.map(async ({url, login}) => {

@@ -11,32 +11,24 @@ const ttlMs = 30_000
 export const failureBackoffMs = 10_000
 const maxFileAgeMs = 24 * 3600 * 1000
 
-/** The names that begin with a prefix, and when they were fetched, in milliseconds since the epoch. */
 interface CachedResponse {
   names: readonly string[]
   fetchedAt: number
 }
 
 interface CacheEntry {
-  /** The object names that the broker has returned, keyed by the text that the user had typed before pressing Tab. */
+  /** The responses by typed prefix. */
   responses: Record<string, CachedResponse>
-  /**
-   * When a request for names last failed or was handed to a background process, in milliseconds since the epoch. No further
-   * request is sent for `failureBackoffMs`.
-   */
+  /** When a request last failed or was handed to a background process. */
   failedAt: number
   /** Whether the broker responds too slowly for tab completion, so that names are fetched in the background. */
   isSlow?: boolean
 }
 
-/** The maximum number of typed prefixes for which one `CacheEntry` keeps the matching names. */
 const maxResponses = 50
 
-/** A request for the names of broker objects that begin with a prefix, and the key under which they are cached. */
 export interface NameSource {
-  /**
-   * Identifies the cached list by broker, user, virtual host and object type; see `buildCacheKey`. Only its hash is stored.
-   */
+  /** Identifies the broker, user, virtual host and object type. Only its hash is stored. */
   cacheKey: string
   prefix: string
   /** Fetches the names from the broker. @throws ToolError (75) if it takes too long */
@@ -44,11 +36,9 @@ export interface NameSource {
 }
 
 /**
- * Returns the object names that begin with `prefix`, using a cache file that only the user can read. The broker is asked
- * unless the cached names are younger than `ttlMs`, or a request has failed within `failureBackoffMs`.
+ * Returns the names that begin with `prefix`, using a cache file that only the user can read.
  *
- * @param startRefresh runs `refreshCache` in the background if the broker is too slow; the outdated names are returned
- *   meanwhile
+ * @param startRefresh runs `refreshCache` in the background if the broker is too slow; old names are returned meanwhile
  */
 export async function withNameCache(
   env: NodeJS.ProcessEnv,
@@ -72,12 +62,7 @@ export async function withNameCache(
   return findNames(entry, prefix)
 }
 
-/**
- * Fetches object names from the broker, and stores them in the cache for tab completion.
- *
- * @param maxWaitMs if the request takes longer, the cache entry is marked `isSlow`, so that later requests run in the
- *   background
- */
+/** Fetches and caches the names. If that takes longer than `maxWaitMs`, later requests run in the background. */
 export async function refreshCache(env: NodeJS.ProcessEnv, {cacheKey, prefix, request}: NameSource, maxWaitMs: number) {
   const startedAt = Date.now()
   const names = await request()
@@ -100,10 +85,7 @@ async function openCache(env: NodeJS.ProcessEnv, cacheKey: string) {
   return {entry, write}
 }
 
-/**
- * Returns the cached object names that begin with `prefix`. If nothing is cached for exactly that prefix, such as `ord`,
- * they are gathered from the names cached for shorter and longer ones, such as `or` and `orders`.
- */
+/** If nothing is cached for exactly `prefix`, the names are gathered from shorter and longer prefixes. */
 function findNames({responses}: CacheEntry, prefix: string): readonly string[] {
   const names = Object.entries(responses)
     .filter(([cachedPrefix]) => prefix.startsWith(cachedPrefix) || cachedPrefix.startsWith(prefix))
@@ -125,10 +107,7 @@ async function writeEntry(file: string, entry: CacheEntry): Promise<void> {
   await removeExpiredFiles(dirname(file))
 }
 
-/**
- * Whether a timestamp is within a duration of now, in either direction. A cache entry dated far in the future, because
- * the clock was set back, therefore counts as expired.
- */
+/** Looks in both directions, so that an entry expires even if the clock was set back. */
 const isWithin = (durationMs: number, timestampMs: number) => Math.abs(Date.now() - timestampMs) < durationMs
 
 async function readEntry(file: string): Promise<CacheEntry | undefined> {

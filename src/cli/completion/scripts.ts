@@ -104,5 +104,4 @@ Register-ArgumentCompleter -Native -CommandName '${name}' -ScriptBlock {
 
 export type Shell = keyof typeof completionScripts
 
-/** Returns the name of a tool's completion function, such as `_rabbitmq_diagnostics`. */
 const toFunctionName = (name: string) => `_${name.replaceAll('-', '_')}`

@@ -13,7 +13,6 @@ export interface ParsedShellLine {
 const segmentPattern =
   /(?<blank>[ \t\n]+)|(?<sign>\d*[<>]+)|\\(?<escaped>.?)|'(?<single>[^']*)(?<singleEnd>'?)|"(?<double>(?:\\.|[^"\\])*\\?)(?<doubleEnd>"?)|(?<plain>[^ \t\n<>\\'"]+)/gsu
 
-/** Parses a command line without running or expanding anything. */
 export function parseShellLine(text: string): ParsedShellLine {
   const tokens: string[] = []
   let token: string | undefined
@@ -34,10 +33,7 @@ export function parseShellLine(text: string): ParsedShellLine {
   return {tokens: [...tokens, token ?? ''], quote, isRedirected}
 }
 
-/**
- * One piece of a bash command line, as the named groups of `segmentPattern`: whitespace, a redirection operator, an
- * escaped character, a quoted string or plain text.
- */
+/** The named groups of one match of `segmentPattern`. */
 type Segment = Record<string, string | undefined>
 
 function findOpenQuote({singleEnd, doubleEnd}: Segment): OpenQuote {

@@ -9,16 +9,13 @@ import {formatterNames} from '../../output/formatters/index.js'
 import type {CommandClass} from '../parser/command_class.js'
 import {fetchNames} from './live_names.js'
 
-/** A token that can be inserted at the cursor. */
 export interface CompletionCandidate {
   value: string
   summary?: string | undefined
 }
 
-/** The completions at the cursor. */
 export interface Completions {
   candidates: readonly CompletionCandidate[]
-  /** Whether the shell may complete file names. */
   allowsFiles?: boolean
   /** Whether the candidates are incomplete tokens, so that no space is appended. */
   isPartial?: boolean
@@ -59,10 +56,7 @@ const kindByName: Record<string, NameKind> = {
   'to-vhost': 'vhosts',
 }
 
-/**
- * The arguments and flags that take a path, besides those whose names end with `file`. An entry of the form `COMMAND NAME`
- * applies to one command only.
- */
+/** The arguments and flags that take a path, besides those that end with `file`, as `NAME` or `COMMAND NAME`. */
 const pathNames = new Set([
   'allow-dir',
   'cacert',
@@ -98,7 +92,6 @@ const nameKindByCommand: Record<string, NameKind> = {
   update_policy: 'policies',
 }
 
-/** The kind of broker object to complete for an argument or flag of one command. It overrides `kindByName`. */
 const kindOverrides: Record<string, NameKind> = {'move_messages source': 'queues', 'list_user_limits user': 'users'}
 
 /** Commands whose argument is a new name, which cannot be completed. */
@@ -131,7 +124,6 @@ const policyKeysByCommand: Record<string, readonly string[]> = {
 
 const toCompletions = (names: readonly string[]): Completions => ({candidates: names.map((value) => ({value}))})
 
-/** Finds the completions for the value of an argument or a flag. */
 export async function completeValue(query: ValueQuery): Promise<Completions> {
   const {Class, name, isArgument} = query
   if (isArgument && 'isJson' in (Class?.args[name] ?? {})) return completeJsonFile(query.prefix)
@@ -155,10 +147,6 @@ function listFixedValues({id, Class, name, isArgument}: ValueQuery): readonly st
   return staticValues[`${id} ${name}`] ?? staticValues[name]
 }
 
-/**
- * Completes a value of the form `key=value`. Returns `undefined` unless the argument or flag takes a policy key, a
- * condition on a column or a profile setting.
- */
 function completePair({id, Class, name, prefix}: ValueQuery): Completions | undefined {
   const policyKeys = policyKeysByCommand[id]
   if (policyKeys && name === 'key=value') return completePolicyPair(policyKeys, prefix)
@@ -174,17 +162,12 @@ const toKeyCompletions = (keys: readonly string[]): Completions => ({
 const takesPath = ({id, name}: ValueQuery) =>
   name.endsWith('file') || pathNames.has(name) || pathNames.has(`${id} ${name}`)
 
-/**
- * Returns the type of broker object, such as `queues`, whose names complete an argument or flag; `undefined` if no
- * names are offered for it.
- */
 function findObjectKind({id, name, isArgument}: ValueQuery): NameKind | undefined {
   if (isArgument && creatingCommands.has(id)) return undefined
   if (isArgument && name === 'name') return nameKindByCommand[id]
   return kindOverrides[`${id} ${name}`] ?? kindByName[name]
 }
 
-/** Completes the key of a policy definition, or its value if the key has a fixed set of them. */
 function completePolicyPair(keys: readonly string[], prefix: string): Completions {
   const key = keys.find((each) => prefix.startsWith(`${each}=`))
   if (key === undefined) return toKeyCompletions(keys)

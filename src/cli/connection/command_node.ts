@@ -3,7 +3,7 @@ import {type Term, termMap} from '../../lib/erlang/term.js'
 import {MissingFromApi, ToolError} from '../../lib/errors.js'
 import type {ConnectedCommand} from './connected_command.js'
 
-/** The node that a command acts on: that of -n, or else the one that serves its requests. */
+/** The node that a command acts on: that of -n, or else the serving node. */
 export class CommandNode {
   readonly #command: ConnectedCommand
   readonly #getSelectedName: () => string | undefined
@@ -22,17 +22,16 @@ export class CommandNode {
     return (await overview.get(this.#command.client)).node
   }
 
-  /** Whether this node is the one that serves the command's HTTP requests. */
   async isServing(): Promise<boolean> {
     const requested = this.#command.connection.settings.node?.name
     return requested === undefined || requested === (await this.#getServingName())
   }
 
   /**
-   * Checks that the command's node (-n) is the one that answers its HTTP requests. Some endpoints cover only that node.
+   * Checks that this is the serving node, which is the only one that some endpoints cover.
    *
-   * @param subject what the endpoint covers, as a noun for the error message, such as `its log files`
-   * @throws MissingFromApi (69) if the command acts on another node
+   * @param subject what the endpoint covers, such as `its log files`
+   * @throws MissingFromApi (69)
    */
   async assertServing(subject: string, verb = 'reports'): Promise<void> {
     if (await this.isServing()) return
@@ -51,8 +50,7 @@ export class CommandNode {
   }
 
   /**
-   * Returns the node name for a JSON or YAML result. If the name cannot be fetched, it warns and returns `null`, so that a
-   * command that has already done its work does not fail.
+   * If the name cannot be fetched, this warns and returns `null`, so that a command that has done its work succeeds.
    */
   getNameForResult(): Promise<string | null> {
     return this.getName().catch((error) => {

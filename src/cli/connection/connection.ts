@@ -14,11 +14,7 @@ export class Connection {
   #removeHook = () => {}
   readonly #sharedClient: HttpClient | undefined
 
-  /**
-   * Stores the settings; `open` creates the HTTP client.
-   *
-   * @param sharedClient the client of an enclosing command, such as `batch`, whose sockets are reused
-   */
+  /** @param sharedClient the client of an enclosing command, such as `batch`, whose sockets are reused */
   constructor(
     public settings: Settings,
     sharedClient?: HttpClient,
@@ -26,10 +22,7 @@ export class Connection {
     this.#sharedClient = sharedClient
   }
 
-  /**
-   * Creates the connection for a command that runs within this one, such as a line of a batch. It reuses the sockets and the
-   * settings, except that --vhost, --node and --timeout in `flags` take precedence.
-   */
+  /** Creates the connection of a nested command, such as a line of a batch. It reuses the sockets and the settings. */
   share(flags: Options): Connection {
     const {node: inheritedNode, ...settings} = this.settings
     const [vhost, nodeName, timeout] = ['vhost', 'node', 'timeout'].map((name) => lastValue(flags, name))
@@ -56,11 +49,10 @@ export class Connection {
   }
 
   /**
-   * Creates the HTTP client. No request is sent yet.
+   * Creates the HTTP client, without sending a request.
    *
    * @param timeout in seconds; 0 and `undefined` mean no deadline
-   * @param limits if any is set, the client opens its own sockets instead of reusing those of an enclosing command such as
-   *   `batch`
+   * @param limits if any is set, the client does not reuse the sockets of an enclosing command
    */
   open(io: Io, timeout: number | undefined, limits: Partial<ConnectionLimits>): void {
     const {timeout: _, ...withoutTimeout} = this.settings
@@ -72,33 +64,27 @@ export class Connection {
   }
 
   /**
-   * Returns a client that reuses the sockets but restarts --timeout, for one refresh of a repeating command, as with
-   * --watch. That client does not wait for the broker's lagging statistics to catch up, since a later refresh shows them.
+   * Returns a client for one refresh of --watch, which reuses the sockets but restarts --timeout. It does not wait for
+   * the statistics to catch up, since a later refresh shows them.
    */
   withNewDeadline(io: Io): HttpClient {
     return this.client.withOptions({...this.settings, waitsForStatistics: false, hooks: createHooks(io, this.settings)})
   }
 
-  /**
-   * Sends further requests only to the URL of the node `name`, if the settings have several URLs and one is that
-   * node's.
-   */
+  /** Sends further requests only to the node `name`, if one of several configured URLs is that node's. */
   async preferNode(name: string): Promise<void> {
     if (this.client.hasSeveralUrls) this.client = (await this.client.forNode(name)) ?? this.client
   }
 
-  /**
-   * Sets the command's node, and marks it as a verified member of the cluster. Commands that share this connection, such as
-   * the lines of a batch, then skip that verification.
-   */
+  /** Marks the node as a member of the cluster, so that commands that share this connection need not verify it. */
   confirmNode(name: string, source = '--node'): void {
     this.settings = {...this.settings, node: {name, source, isVerified: true}}
   }
 
   /**
-   * Arranges that the changes made so far are summarised on stderr if a signal such as Ctrl-C ends the command.
+   * Has the changes so far summarised on stderr if a signal ends the command.
    *
-   * @param verifyWith the read command to suggest, such as `list_users`, if a write is in flight and its outcome is unknown
+   * @param verifyWith the read command to suggest if a write is in flight, such as `list_users`
    */
   reportChangesOnShutdown({io, shutdown}: Context, verifyWith: string | undefined): void {
     const {changes} = this.client

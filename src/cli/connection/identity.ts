@@ -12,7 +12,7 @@ import {shellJoin} from '../../lib/shell_quote.js'
 import type {Context} from '../../output/context.js'
 import {Connection} from './connection.js'
 
-/** The timeout of `withConnection` in seconds, unless --timeout, the environment or the profile sets one. */
+/** The timeout in seconds, unless the settings have one. */
 const defaultTimeout = 10
 
 async function withConnection<T>(
@@ -26,9 +26,9 @@ async function withConnection<T>(
 }
 
 /**
- * Logs in to the broker that `flags` select (`GET /api/whoami`), and describes the broker, the user and the user's tags.
+ * Logs in (`GET /api/whoami`), and returns a phrase such as
+ * `prod (https://mq.example:15671) as "alice" (administrator)`.
  *
- * @returns a phrase such as `prod (https://mq.example:15671) as "alice" (administrator)`
  * @throws ToolError if the broker is unreachable, or refuses the credentials
  */
 export const describeLogin = (flags: ConnectionFlags, context: Context): Promise<string> =>
@@ -60,10 +60,7 @@ export const suggestIssuer = (flags: ConnectionFlags, context: Context): Promise
     })
   })
 
-/**
- * Lists the tunnel, proxy and TLS settings in use as `key=value` arguments, so that a suggested `config add` reaches the
- * same broker.
- */
+/** With these settings, a suggested `config add` reaches the same broker. */
 const listRouteSettings = (layers: readonly SettingsLayer[]): string[] =>
   (
     ['kubernetes', 'kube_context', 'kube_service', 'ssh', 'proxy', 'cacert', 'cert', 'key', 'tls_server_name'] as const
@@ -72,10 +69,7 @@ const listRouteSettings = (layers: readonly SettingsLayer[]): string[] =>
     return value === undefined ? [] : `${key}=${key === 'proxy' ? stripUserinfo(value) : value}`
   })
 
-/**
- * Returns the arguments for a suggested `config edit` that switches a profile to single sign-on, such as `--unset username`.
- * They remove the profile's other credentials, including those in its URLs.
- */
+/** A profile that switches to single sign-on must lose its other credentials, including those in its URLs. */
 function listCredentialRemovals({values}: SettingsLayer): string[] {
   const urls = values.url?.some((url) => url.includes('@')) ? values.url : []
   const keys = (['username', ...loginKeys] as const).filter((key) => values[key] !== undefined)

@@ -56,11 +56,7 @@ export const isHash = (name: string) => hashes.includes(name)
 export const listUsableCiphers = () => ciphers.filter((name) => getCiphers().includes(toOpensslName(name)))
 export const listUsableHashes = () => hashes.filter((name) => getHashes().includes(toOpensslName(name)))
 
-/**
- * Checks that an encryption method is available.
- *
- * @throws ToolError (69) if this build of Node.js lacks the cipher or the hash
- */
+/** @throws ToolError (69) if this build of Node.js lacks the cipher or the hash */
 export function assertUsable({cipher, hash}: EncryptionMethod): void {
   const hasCipher = listUsableCiphers().includes(cipher)
   if (hasCipher && listUsableHashes().includes(hash)) return
@@ -86,11 +82,7 @@ export async function encrypt(plaintext: Buffer, passphrase: string, method: Enc
   return Buffer.concat([salt, iv, ...parts]).toString('base64')
 }
 
-/**
- * Decrypts a Base64 value in RabbitMQ's format: the salt, the initialisation vector and the padded ciphertext.
- *
- * @throws Error if the input is invalid or the passphrase is wrong; a wrong passphrase may also yield garbage instead
- */
+/** Reverses `encrypt`. @throws Error for invalid input or a wrong passphrase, which may also yield garbage instead */
 export async function decrypt(base64: string, passphrase: string, method: EncryptionMethod): Promise<Buffer> {
   const {name, keyLength, ivLength} = getCipherParameters(method)
   const bytes = decodeBase64(base64)
@@ -111,7 +103,7 @@ function getCipherParameters({cipher}: EncryptionMethod) {
   return {name, keyLength, ivLength, blockSize}
 }
 
-/** Derives a key of `length` bytes with PBKDF2. Like Erlang, it rejects a variable-length hash. */
+/** Erlang rejects a variable-length hash too. */
 function deriveKey(passphrase: string, salt: Buffer, length: number, {hash, iterations}: EncryptionMethod) {
   if (hash.startsWith('shake')) throw new RangeError('a hash of variable length')
   return promisify(pbkdf2)(passphrase, salt, iterations, length, toOpensslName(hash))
@@ -124,11 +116,7 @@ function decodeBase64(text: string): Buffer {
   return Buffer.from(compact, 'base64')
 }
 
-/**
- * Extracts the Base64 ciphertext from a configuration value, which is a string or `{encrypted, Text}`.
- *
- * @throws SyntaxError
- */
+/** Extracts the Base64 text from a configuration value: a string or `{encrypted, Text}`. @throws SyntaxError */
 export function extractCiphertext(term: Term): string {
   const [tag, value] = term instanceof Tuple && term.elements.length === 2 ? term.elements : []
   const text = termToString(tag instanceof Atom && tag.name === 'encrypted' ? value : term)

@@ -28,10 +28,6 @@ export const permissionErrorTexts: ErrorTexts = {
 
 const withJsonText = (text: string, exit: ExitName): ErrorText => ({text, exit, json: text})
 
-/**
- * Creates rabbitmqctl's error for a password that is neither in the arguments nor on stdin.
- *
- * @param exit the exit code, which in rabbitmqctl depends on the command
- */
+/** Creates rabbitmqctl's error for a missing password, whose exit code depends on the command. */
 export const missingPasswordError = (exit: ExitName) =>
   ToolError.block('Password is not provided via argument or stdin', exit)

@@ -22,7 +22,6 @@ import type {ConnectedCommand} from '../connection/connected_command.js'
 import type {CommandInvocation} from '../parser/invocation.js'
 import type {ErrorTexts} from './error_texts.js'
 
-/** The failed command, with the error texts and the advice that are specific to it. */
 interface ErrorContext {
   command: ConnectedCommand & {node: CommandNode; invocation: CommandInvocation}
   errorTexts: ErrorTexts
@@ -65,7 +64,6 @@ async function convertError(error: Error, context: ErrorContext): Promise<Error>
   return suggestsVhost ? withNameSuggestion(client, error.subject, converted) : converted
 }
 
-/** Adds the command that cures a refusal for a missing permission. Returns any other error unchanged. */
 async function withGrantAdvice(error: ToolError, {client, invocation}: ErrorContext['command']): Promise<ToolError> {
   const missing = MissingPermission.findInCauses(error)
   if (missing?.url !== client.url) return error
@@ -101,10 +99,7 @@ function withRetryAdvice(error: ToolError, unknownOutcome: UnknownOutcome, {veri
   return new ToolError(`${message} ${formatRetryAdvice(verifyWith)}`, error.exit, {cause: error, layout: error.layout})
 }
 
-/**
- * Converts a JavaScript error, such as a TypeError, to an `UnexpectedResponse` that names the client's latest requests. A
- * response of the wrong shape is a more likely cause than a bug in rmqctl.
- */
+/** For an error such as a TypeError, a response of the wrong shape is a more likely cause than a bug in rmqctl. */
 function toUnexpectedResponse(error: Error, {url, recentRequests}: HttpClient) {
   const message = `the response from ${url} to ${recentRequests.join(', ')} is invalid (${error.message}): is it RabbitMQ's management API?`
   return new UnexpectedResponse(message, {cause: error})

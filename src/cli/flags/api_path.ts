@@ -1,9 +1,6 @@
 import {UsageError} from '../../lib/errors.js'
 
-/**
- * Matches a path segment `.` or `..`, also within a name such as `a/../b` or `%2e%2e`, because a reverse proxy may decode
- * the name once more.
- */
+/** Matches `.` or `..` also within a name such as `a/../b` or `%2e%2e`, because a proxy may decode it once more. */
 const dotSegmentPattern = /(^|[/\\])(\.|%2e){1,2}($|[/\\])/i
 
 /**

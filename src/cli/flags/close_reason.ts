@@ -1,10 +1,7 @@
 import * as connections from '../../client/api/connections/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 
-/**
- * Converts the reason for closing a connection to text that an HTTP header can carry. Warns if clients will receive a
- * different text.
- */
+/** Converts the reason for closing a connection to text that an HTTP header can carry, and warns if it differs. */
 export async function prepareCloseReason(client: HttpClient, explanation: string): Promise<connections.CloseReason> {
   const reason = await connections.toCloseReason(client, explanation)
   if (reason.text !== explanation)

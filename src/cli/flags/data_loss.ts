@@ -4,7 +4,6 @@ import {formatList} from '../../lib/text.js'
 import type {Risk, RiskObject} from '../../model/risks/risk.js'
 import {repeatable} from '../parser/flags.js'
 
-/** The flags with which the user allows a plan to lose messages, of all queues and exchanges or only of the named ones. */
 export const dataLossFlags = {
   'allow-data-loss': Flags.boolean({exclusive: ['allow-data-loss-for'], summary: 'Allow changes that lose messages'}),
   'allow-data-loss-for': repeatable({
@@ -18,19 +17,12 @@ export interface DataLossFlags {
   'allow-data-loss-for'?: readonly string[] | undefined
 }
 
-/**
- * Returns the unambiguous name of an object, such as `queue:orders/invoices`. The virtual host is percent-encoded, as in a
- * URL.
- */
+/** Returns an unambiguous name, such as `queue:orders/invoices`. */
 const toQualifiedName = ({kind, vhost, name}: RiskObject) => `${kind}:${encodeURIComponent(vhost)}/${name}`
 
 export const hasName = (object: RiskObject, name: string) => object.name === name || toQualifiedName(object) === name
 
-/**
- * Returns a predicate for whether --allow-data-loss or --allow-data-loss-for lets a queue or exchange lose messages.
- *
- * @throws NothingChanged (2) if a name in --allow-data-loss-for is ambiguous among the queues and exchanges in `risks`
- */
+/** Returns whether the flags let an object lose messages. @throws NothingChanged (2) if a name is ambiguous */
 export function resolveConsent(flags: DataLossFlags, risks: readonly Risk[]): (object: RiskObject) => boolean {
   const accepted = flags['allow-data-loss-for']?.flatMap((name) => {
     const matches = risks.filter((risk) => hasName(risk, name))

@@ -18,8 +18,7 @@ export const formatFlag = {
 }
 
 /**
- * Checks that --format is `json`. The Erlang format preserves types that JSON lacks, so it cannot be converted without
- * loss.
+ * The Erlang format preserves types that JSON lacks, so it cannot be converted without loss.
  *
  * @throws UsageError for an unknown format; ToolError (69) for `erlang`
  */
@@ -41,11 +40,7 @@ export async function writeDefinitionsText({shutdown}: Context, path: string, te
   })
 }
 
-/**
- * Checks that `path` is not a directory and, if the file does not exist, that its parent directory is writable.
- *
- * @throws ToolError (65)
- */
+/** @throws ToolError (65) if `path` is a directory, or is a new file in a directory that is not writable */
 export function assertWritableFile(path: string): void {
   try {
     const existing = statSync(path, {throwIfNoEntry: false})

@@ -38,9 +38,9 @@ export const accessFlags = {
 }
 
 /**
- * Converts --allow-env and --allow-dir to the limits on what `${env:NAME}` and `${file:PATH}` in definitions files may read.
+ * Converts --allow-env and --allow-dir to the limits on what `${env:NAME}` and `${file:PATH}` may read.
  *
- * @param settings used to find rmqctl's own credentials, to protect them from such references; absent if no broker is used
+ * @param settings used to protect rmqctl's own credentials from such references; absent if no broker is used
  */
 export const toAccessOptions = (
   flags: Pick<InferredFlags<typeof accessFlags>, keyof typeof accessFlags> & ConnectionFlags,

@@ -5,7 +5,6 @@ import type {HeaderFilter} from '../../operations/messages/move/header_filter.js
 import {repeatable} from '../parser/flags.js'
 import {parsePairs} from './pairs.js'
 
-/** The --header flag of the commands that move messages. */
 export const headerFilterFlag = {
   header: repeatable({
     helpValue: '<name=value>',

@@ -19,12 +19,7 @@ export const jsonArg = (description: string) =>
 
 const createDecodingError = () => rejectionError('JSON decoding error. Reason: badarg')
 
-/**
- * Parses a JSON argument. In compatibility mode the error is that of rabbitmqctl 3.10.8, which does not quote the
- * value.
- *
- * @throws ToolError (69)
- */
+/** @throws ToolError (69), in compatibility mode that of rabbitmqctl 3.10.8, which does not quote the value */
 export async function parseJsonArgument(io: Io, {text}: JsonSource): Promise<Json> {
   return (await parseUserJson(text).catch(async () => {
     throw io.options.isCompatibilityMode ? createDecodingError() : await createDetailedError(text)
@@ -52,10 +47,6 @@ export async function parseObjectArgument(
   throw rejectionError(`${subject} must be a JSON object`)
 }
 
-/**
- * Creates the error (69) for an argument that is not valid JSON, with the position of the mistake and advice on shell
- * quoting.
- */
 async function createDetailedError(text: string): Promise<ToolError> {
   const hasLostQuotes = !text.includes('"') && /^\s*[[{]/.test(text)
   const advice = hasLostQuotes

@@ -5,17 +5,12 @@ import {redactSecrets, userinfoSecretName} from '../../lib/redact.js'
 import {readStdinText, readTextFile} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
 
-/**
- * Caches the text of JSON files, keyed by the top-level `Io` and then by path. A file is read only once, because it may be a
- * pipe, and because `batch` must send the same text that it validated before running its first line.
- */
+/** A file is read only once, because it may be a pipe, and because `batch` must send the text that it validated. */
 const textCache = new WeakMap<Io, Map<string, Promise<string>>>()
 
 /**
- * Reads a JSON file, once for all profiles and all lines of a batch, and registers its secrets with the redactor.
+ * Returns the text of a JSON file (`-` for standard input), and registers its secrets with the redactor.
  *
- * @param path a file, or `-` for standard input
- * @returns valid JSON, as it was written
  * @throws ToolError (65) if the input is unreadable, empty or not JSON; UsageError for an empty path
  */
 export async function readJsonText(io: Io, path: string): Promise<string> {
@@ -29,10 +24,7 @@ export async function readJsonText(io: Io, path: string): Promise<string> {
   return text
 }
 
-/**
- * Reads the JSON of an `@FILE` argument and joins its lines, because --via passes it as an argument, in which Windows' cmd
- * allows no newline.
- */
+/** Joins the lines of an `@FILE`, because --via passes it as an argument, in which Windows' cmd allows no newline. */
 export const readJsonFile = async (io: Io, path: string): Promise<string> =>
   (await readJsonText(io, path)).trim().replaceAll(/[\r\n]\s*/g, ' ')
 

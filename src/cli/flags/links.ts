@@ -38,7 +38,6 @@ const sharedSettings = {
   'reconnect-delay': Flags.integer({min: 0, helpValue: '<seconds>', summary: 'Time to wait before reconnecting'}),
 }
 
-/** The flags that the commands for declaring a shovel and an upstream share. */
 export const declareLinkFlags = {
   replace: Flags.boolean({summary: 'Overwrite the entire definition if it exists with different settings'}),
   'allow-data-loss': Flags.boolean({summary: 'Declare it even if messages may be lost'}),
@@ -101,11 +100,7 @@ type ShovelFlags = InferredFlags<typeof shovelSettings> & {vhost: string}
 
 const sides = ['src', 'dest'] as const
 
-/**
- * Checks the flags of `declare_shovel`.
- *
- * @throws UsageError (64) if the source or the destination has an empty name, or is the default exchange
- */
+/** @throws UsageError (64) if the source or the destination has an empty name, or is the default exchange */
 export function validateShovel(flags: ShovelFlags): void {
   for (const side of sides) {
     const [queue, exchange, address] = [`${side}-queue`, `${side}-exchange`, `${side}-address`] as const
@@ -116,22 +111,14 @@ export function validateShovel(flags: ShovelFlags): void {
   }
 }
 
-/**
- * Builds the value of a shovel's or a federation upstream's runtime parameter from the flags that are set.
- *
- * @param settings the definitions of the flags to include: `shovelSettings` or `upstreamSettings`
- * @throws ToolError (65) for an invalid URI
- */
+/** Builds a runtime parameter's value from the flags that `settings` defines. @throws ToolError (65) for a bad URI */
 export function toLinkValue(env: NodeJS.ProcessEnv, settings: object, flags: Record<string, unknown>): JsonObject {
   const keys = Object.keys(settings).filter((key) => flags[key] !== undefined && flags[key] !== false)
   const read = (key: string) => (key.endsWith('uri') ? resolveUris(env, key, flags[key] as string[]) : flags[key])
   return Object.fromEntries(keys.map((key) => [key, read(key) as Json]))
 }
 
-/**
- * Builds the value of a shovel's runtime parameter from its flags. Both URIs default to --vhost on the shovel's own broker.
- * --src-address and --dest-address select AMQP 1.0 for the source and the destination respectively.
- */
+/** Builds the value of a shovel's runtime parameter. Both URIs default to --vhost on the shovel's own broker. */
 export const toShovelValue = (env: NodeJS.ProcessEnv, flags: ShovelFlags): JsonObject =>
   omitUndefined({
     'src-uri': toLocalUri(flags.vhost),
@@ -141,14 +128,7 @@ export const toShovelValue = (env: NodeJS.ProcessEnv, flags: ShovelFlags): JsonO
     ...toLinkValue(env, shovelSettings, flags),
   })
 
-/**
- * Resolves `${env:NAME}` and `${file:PATH}` in the values of a flag that takes AMQP URIs, such as --src-uri. A file or a
- * variable may have one URI per line.
- *
- * @returns a single URI as a string, and several as a list
- * @throws ToolError (65) for an unresolved reference or a malformed URI. The message omits the URI, which may hold a
- *   password.
- */
+/** A file or a variable may have one URI per line. Errors omit the URI, which may hold a password. */
 function resolveUris(env: NodeJS.ProcessEnv, flag: string, values: readonly string[]): string | string[] {
   const {value, unresolved} = interpolate(env, values, '.', () => true, undefined)
   if (unresolved[0]) throw new ToolError(`--${flag}: ${unresolved[0].message}.`, 'dataError')

@@ -15,11 +15,8 @@ export function assertSingleMode({online: isOnline, offline: isOffline}: PluginM
 }
 
 /**
- * Validates the --online and --offline flags of a plugin command. --offline is rejected, because the management API
- * needs a running node.
- *
  * @param subject what --offline reads, such as `the enabled plugins file`
- * @throws MissingFromApi (69) for --offline
+ * @throws MissingFromApi (69) for --offline, because the management API needs a running node
  */
 export function assertOnlineMode(flags: PluginModeFlags, subject: string): void {
   assertSingleMode(flags)

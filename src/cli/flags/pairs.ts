@@ -3,7 +3,6 @@ import {UsageError} from '../../lib/errors.js'
 import {type Json, parseUserJson} from '../../lib/json.js'
 import {repeatable} from '../parser/flags.js'
 
-/** Defines a repeatable flag that takes `name=value`. */
 export const pairsFlag = (summary: string) => repeatable({helpValue: '<name=value>', summary})
 
 /** Flags of the commands that declare a queue or an exchange. */
@@ -16,8 +15,7 @@ export const declarationFlags = {
 }
 
 /**
- * Parses `name=value` pairs. A value is JSON if it parses, otherwise a string: `x-max-length=10` is a number,
- * `note="10"` a string.
+ * Parses `name=value` pairs. A value is JSON if it parses, otherwise a string.
  *
  * @param expectsString whether the value for a name stays a string even if it looks like a number
  * @throws UsageError (64) for a pair without `=`

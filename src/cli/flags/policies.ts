@@ -33,10 +33,7 @@ export const policyFlags = {
   }),
 }
 
-/**
- * Builds a policy from the command line. It rejects a definition that is not an object, for which the API would return
- * 500.
- */
+/** Builds a policy from the command line. It rejects a non-object definition, for which the API would return 500. */
 export async function parsePolicy(
   client: HttpClient,
   io: Io,
@@ -47,10 +44,7 @@ export async function parsePolicy(
   return {pattern, definition: settings, priority, 'apply-to': applyTo}
 }
 
-/**
- * Creates or replaces a policy. If the broker rejects the policy, this prints the likely mistakes (except in compatibility
- * mode), and rethrows the `PolicyRejected`.
- */
+/** Sets a policy. If the broker rejects it, this prints the likely mistakes and rethrows the `PolicyRejected`. */
 export async function setPolicy(
   {client, io}: {client: HttpClient; io: Io},
   kind: policies.PolicyKind,
@@ -80,10 +74,7 @@ export const policyColumns = displayAs<string, ListedPolicy>('exact', {
   ...fields<ListedPolicy>()('priority'),
 })
 
-/**
- * The columns of a policy in `list_policies_that_match` and in the diagnostics commands for classic queue mirroring.
- * Unlike in `list_policies`, `definition` is an Erlang term, not a JSON string.
- */
+/** The columns of `list_policies_that_match` and the mirroring diagnostics, where `definition` is an Erlang term. */
 export const mirroringPolicyColumns = {
   ...fields<NamedPolicy>()('vhost', 'name', 'pattern', 'apply-to'),
   ...fields<NamedPolicy>((definition) => propertyList(definition as JsonObject))('definition'),

@@ -38,11 +38,7 @@ type UpdateFlags = InferredFlags<typeof policyUpdateFlags> & {vhost: string}
 const toFields = (flags: UpdateFlags) =>
   omitUndefined({pattern: flags.pattern, priority: flags.priority, 'apply-to': flags['apply-to']})
 
-/**
- * Checks the arguments and flags of a policy update.
- *
- * @throws UsageError (64) if the command line changes nothing, has a malformed pair, or names a key twice
- */
+/** @throws UsageError (64) if the command line changes nothing, has a malformed pair, or names a key twice */
 export function validatePolicyUpdate({'key=value': pairs = []}: UpdateArgs, flags: UpdateFlags): void {
   if (pairs.some((pair) => !/^[^={]+=/.test(pair)))
     throw new UsageError('write each key as key=value, such as max-length=1000')
@@ -57,10 +53,7 @@ export function validatePolicyUpdate({'key=value': pairs = []}: UpdateArgs, flag
   if (repeatedKey !== undefined) throw new UsageError(`the key ${repeatedKey} is specified twice`)
 }
 
-/**
- * Plans the policy update that the command line describes. The value of each `key=value` argument is parsed as JSON if
- * possible, unless the policy key takes a string: `max-length=10` is a number, but `dead-letter-routing-key=404` a string.
- */
+/** Plans the update. A value stays a string if its key takes one, as in `dead-letter-routing-key=404`. */
 export async function planUpdate(
   client: HttpClient,
   kind: Kind,

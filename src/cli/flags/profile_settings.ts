@@ -46,13 +46,7 @@ export const settingFlags = {
 
 type SettingFlags = ConnectionFlags & {prompt?: string[] | undefined}
 
-/**
- * Parses the settings of `config add` and `config edit`, and checks the keys of --prompt.
- *
- * @param assignments such as `username=alice`
- * @param unsetKeys keys to remove
- * @throws UsageError for an unknown or duplicate setting
- */
+/** Parses assignments such as `username=alice`. @throws UsageError for an unknown or duplicate setting */
 export function parseSettings(
   assignments: readonly string[] = [],
   flags: SettingFlags,
@@ -70,9 +64,8 @@ export function parseSettings(
 }
 
 /**
- * Returns the final changes to a profile: `parsed`, the settings from `pinKubernetesCluster`, and the secrets that
- * --prompt asks the user for. It validates the resulting profile and prints warnings, for example about a file that
- * does not exist. A dry run prints no warnings, and uses placeholders instead of asking for the secrets.
+ * Adds the Kubernetes settings and the secrets of --prompt to `parsed`, validates the profile, and prints warnings. A
+ * dry run prints no warnings, and uses placeholders instead of asking for the secrets.
  *
  * @throws UsageError for a changed value that is malformed, or a profile that would contradict itself
  */
@@ -96,7 +89,6 @@ export async function completeSettings(
   return changes
 }
 
-/** Reads the values of secret settings from standard input, or prompts for them. @throws UsageError if one is empty */
 async function promptForSettings(context: Context, keys: readonly string[], profile: string): Promise<ProfileChanges> {
   const prompts = keys.map((key) => `Enter ${key} for profile ${JSON.stringify(profile)}: `)
   const secrets = await readSecrets(context, prompts, true)
@@ -105,11 +97,8 @@ async function promptForSettings(context: Context, keys: readonly string[], prof
 }
 
 /**
- * Returns the `kube_context` and `kube_cluster` settings that tie a profile to one Kubernetes cluster, so that a later
- * `kubectl config use-context` or `KUBECONFIG` cannot redirect the profile. A saved `kube_cluster` is replaced only if
- * `kube_context` changes. If kubectl cannot identify the cluster, the result lacks `kube_cluster`. If `changes` unsets
- * `kubernetes` or `kube_context`, the result is that of `unpinKubernetesCluster`. If `changes` has neither key, the
- * result is empty.
+ * Ties a profile to one Kubernetes cluster, so that a later `kubectl config use-context` or `KUBECONFIG` cannot
+ * redirect it. A saved `kube_cluster` is replaced only if `kube_context` changes.
  */
 async function pinKubernetesCluster(
   context: Context,
@@ -133,10 +122,6 @@ async function pinKubernetesCluster(
   return identity === undefined ? pins : pins.set('kube_cluster', identity)
 }
 
-/**
- * Returns the changes that remove `kube_context` and `kube_cluster` from a saved profile, except for keys already in
- * `changes`.
- */
 function unpinKubernetesCluster(changes: ProfileChanges, saved: TomlTable): ProfileChanges {
   const keys = ['kube_context', 'kube_cluster'].filter((key) => key in saved && !changes.has(key))
   return new Map(keys.map((key) => [key, undefined]))
@@ -147,11 +132,7 @@ function getSaved({tables}: Profiles, profile: string): TomlTable {
   return isTable(table) ? table : {}
 }
 
-/**
- * Validates a profile as it would be after `changes`, and returns the findings, none of which prevents saving it.
- *
- * @throws UsageError (64) if a changed value is malformed, or if settings conflict
- */
+/** Validates the profile as it would be after `changes`, and returns the findings that do not prevent saving it. */
 async function checkChangedProfile(
   context: Context,
   changes: ProfileChanges,
@@ -170,14 +151,6 @@ async function checkChangedProfile(
   throw new UsageError(`the profile is not saved: ${toClause(contradiction.message)}.${advice}`)
 }
 
-/**
- * Parses the changes to a profile from a command line.
- *
- * @param args assignments such as `username=alice`. A repeated key forms a list.
- * @param flags connection flags such as `--username alice`
- * @param unsetKeys the keys to remove
- * @throws UsageError (64) if an argument is not a valid assignment, or a setting is specified twice
- */
 function parseProfileChanges(
   args: readonly string[],
   flags: ConnectionFlags,
@@ -206,7 +179,6 @@ function parseProfileChanges(
   return changes
 }
 
-/** Checks that a key names a profile setting, and returns it. @throws UsageError (64) if the key is unknown */
 function parseSettingKey(key: string): SettingKey {
   if (isSettingKey(key)) return key
   const closestKey = findClosestMatch(key, settingKeys)
@@ -222,10 +194,7 @@ function parseAssignment(key: SettingKey, rawValues: readonly string[]): Profile
   }
 }
 
-/**
- * Converts a setting from the command line for saving. A list of one item becomes that item. Paths become absolute,
- * because they are relative to the working directory on a command line, but to the config file in a profile.
- */
+/** Paths become absolute, because in a profile they are relative to the config file, not the working directory. */
 function toProfileValue(key: SettingKey, value: ProfileValue): ProfileValue {
   if (pathKeys.has(key)) return resolve(`${value}`)
   return Array.isArray(value) && value.length === 1 ? value[0] : value

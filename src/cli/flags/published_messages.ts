@@ -50,16 +50,12 @@ export const publishFlags = {
 type PublishFlags = InferredFlags<typeof publishFlags>
 
 /**
- * A message to publish. If it comes from a backup file (--from), `line` is its line number, `queue` the queue to
- * restore it to, and `total` the number of messages in the file. `queue` is absent with --exchange or --routing-key,
- * and `total` for standard input or a pipe.
+ * A message to publish. With --from, `queue` is the queue to restore it to, unless --exchange or --routing-key is
+ * given, and `total` is the number of messages in the file, unless that is a pipe.
  */
 export type InputMessage = Message & {queue?: string | undefined; line?: number; total?: number | undefined}
 
-/**
- * Yields the messages that the command line describes, one at a time. With --each-line or --from, a pipe is read line
- * by line, so it need not end before publishing starts.
- */
+/** Yields the messages to publish. With --each-line or --from, a pipe need not end before publishing starts. */
 export async function* readInputMessages(
   io: Io,
   payload: string | undefined,
@@ -124,10 +120,7 @@ async function* readBackup(io: Io, file: string, flags: PublishFlags): AsyncGene
   }
 }
 
-/**
- * A message from a backup file. `omittedHeaders` names the headers that were removed, wholly or in part, because they
- * contain values that the API cannot publish.
- */
+/** `omittedHeaders` names the headers that were removed, wholly or in part, because the API cannot publish them. */
 type BackupRecord = InputMessage & {omittedHeaders: readonly string[]}
 
 async function summarizeRecords(records: AsyncIterable<BackupRecord>) {
@@ -171,11 +164,6 @@ async function parseSavedMessage(text: string, line: number): Promise<ReceivedMe
   return {...message, payload_encoding: encoding}
 }
 
-/**
- * Converts a line of a backup file to the message to publish. Flags such as --exchange override the saved values.
- *
- * @throws ToolError (65) with the line number
- */
 async function parseRecord(text: string, line: number, flags: PublishFlags): Promise<BackupRecord> {
   const message = await parseSavedMessage(text, line)
   const {headers, ...saved} = (isObject(message.properties) ? message.properties : {}) as MessageProperties

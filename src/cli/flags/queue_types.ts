@@ -11,12 +11,7 @@ export const defaultQueueTypeFlag = {
   }),
 }
 
-/**
- * Checks the value of --default-queue-type. RabbitMQ 3.10.8 accepts an unknown type, but then fails to declare queues in
- * that virtual host.
- *
- * @throws UsageError (65)
- */
+/** RabbitMQ 3.10.8 accepts an unknown default type, but then fails to declare queues. @throws UsageError (65) */
 export function assertQueueType(type: string | undefined): void {
   if (type === undefined || queueTypes.includes(type)) return
   if (type === '') throw UsageError.badArgument('Default queue type must not be an empty string')

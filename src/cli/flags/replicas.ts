@@ -11,13 +11,11 @@ export const membershipFlag = {
   }),
 }
 
-/** Checks that the membership of a new replica is `promotable`, `voter` or `non_voter`. @throws UsageError */
 export function assertMembership(name: string | undefined): void {
   if (name !== undefined && !['promotable', 'voter', 'non_voter'].includes(name))
     throw new UsageError(`"voter status '${name}' is not recognised."`)
 }
 
-/** Checks that the strategy of a `grow` command is `all` or `even`. @throws UsageError */
 export function assertStrategy(strategy: string): void {
   if (strategy !== 'all' && strategy !== 'even') throw new UsageError(`"strategy '${strategy}' is not recognised."`)
 }

@@ -15,12 +15,7 @@ const requiredJwkFields: Record<string, string[]> = {oct: ['k'], RSA: ['n', 'e']
 
 type SigningKeyFlags = {[F in keyof typeof signingKeyFlags]?: string | undefined}
 
-/**
- * Checks that exactly one of --json, --pem and --pem-file gives an OAuth 2 signing key, and validates a key in --json
- * or --pem. The file of --pem-file is on the node's machine, and is not read.
- *
- * @throws UsageError
- */
+/** Checks that there is one valid key. --pem-file is on the node's machine, and is not read. @throws UsageError */
 export function assertSigningKey({json, pem, 'pem-file': file}: SigningKeyFlags): void {
   const keys = [json, pem, file].filter((key) => key !== undefined)
   if (keys.length === 0) throw UsageError.badArgument('No key specified')

@@ -3,7 +3,6 @@ import {UsageError} from '../../lib/errors.js'
 const units = ['', 'k', 'kB', 'kiB', 'M', 'MB', 'MiB', 'G', 'GB', 'GiB']
 const createBadArgumentError = () => new UsageError('Bad argument.', 'dataError')
 
-/** Whether the text is a decimal number with an optional sign and exponent, such as `1`, `0.5` or `1.0e-3`. */
 const isErlangNumber = (text: string) => /^[-+]?\d+(\.\d+)?(e[-+]?\d+)?$/i.test(text)
 
 /** Checks the arguments of `set_disk_free_limit`: `1000`, `2GB` or `mem_relative` with a fraction. @throws UsageError */
@@ -19,12 +18,7 @@ export function assertDiskLimit(limit: string, fraction: string | undefined): vo
     throw createBadArgumentError()
 }
 
-/**
- * Checks the arguments of `set_vm_memory_high_watermark`: a fraction between 0 and 1, or `absolute` with a size such as
- * `2GB`.
- *
- * @throws UsageError
- */
+/** Checks the arguments of `set_vm_memory_high_watermark`: `0.6` or `absolute 2GB`. @throws UsageError */
 export function assertWatermark(fraction: string, value: string | undefined): void {
   if (fraction === 'absolute') {
     if (value === undefined) throw UsageError.notEnoughArguments()

@@ -79,10 +79,7 @@ function formatFlagTable(flagDefinitions: FlagDefinitions): string {
   return alignColumns(rows).join('\n')
 }
 
-/**
- * The help sections that RabbitMQ's CLI tools print first. The others follow by name, then those of plugins, then
- * `lastSections`.
- */
+/** RabbitMQ's CLI tools print these sections first, then others by name, those of plugins, and `lastSections`. */
 const firstSections = [
   'Help',
   'Nodes',

@@ -8,17 +8,10 @@ import {alignColumns} from '../../output/layout.js'
 import {measureWidth, wrapText} from '../../output/width.js'
 import type {DocPage} from '../parser/doc_pages.js'
 
-/**
- * The width of a page in a pipe, in columns. Unlike other help, a page is wrapped there too, because it usually goes to a
- * pager.
- */
+/** Unlike other help, a page is wrapped in a pipe too, because it usually goes to a pager. */
 const pipeWidth = 80
 const maxWidth = 120
-/**
- * The most characters in a short table cell, such as `yes` or `3.13.7`. When `#formatTable` prints a row as a block,
- * each cell normally has its own line. If all cells after the first column are short, they share a line instead:
- * `A: yes; B: no`.
- */
+/** If no cell after the first column is longer, a row that is printed as a block shares a line: `A: yes; B: no`. */
 const maxMatrixCellLength = 12
 
 const indent = (lines: string[], margin = '  ') => lines.map((line) => line && margin + line)
@@ -31,11 +24,7 @@ export class DocFormatter {
   readonly #pages: readonly DocPage[]
   readonly #stream: Output
 
-  /**
-   * Creates a formatter for the Markdown page at the path `file`.
-   *
-   * @param pages all help pages; a link to one of them is shown as `rmqctl help NAME`
-   */
+  /** @param pages all help pages; a link to one of them is shown as `rmqctl help NAME` */
   constructor(file: string, pages: readonly DocPage[], stream: Output) {
     this.#file = file
     this.#pages = pages
@@ -73,7 +62,7 @@ export class DocFormatter {
     }
   }
 
-  /** Formats a heading in bold, with an underline for pagers that get no bold text. */
+  /** The underline is for pagers that get no bold text. */
   #formatHeading({tokens, depth}: Tokens.Heading, width: number): string[] {
     const text = this.#formatInline(tokens)
     const underline = (depth === 1 ? '=' : '-').repeat(Math.min(measureWidth(text), width))
@@ -88,10 +77,7 @@ export class DocFormatter {
     })
   }
 
-  /**
-   * Formats a table. If it is too wide, the last column is wrapped. If less than half of the width remains for that
-   * column, each row becomes a block of labelled lines instead.
-   */
+  /** A wide table wraps its last column. If that gets less than half of the width, each row becomes a block instead. */
   #formatTable(table: Tokens.Table, width: number): string[] {
     const grid = [table.header, ...table.rows].map((cells) => cells.map(({tokens}) => this.#formatCell(tokens)))
     const starts = alignColumns(grid.map((cells) => cells.with(-1, '')))
@@ -115,7 +101,6 @@ export class DocFormatter {
     return joinBlocks(rows.map(formatRow))
   }
 
-  /** Formats a table cell, without backticks if the whole cell is one code span. */
   #formatCell(tokens: Token[]): string {
     return this.#formatInline(tokens).replace(/^`([^`]*)`$/, '$1')
   }
@@ -131,10 +116,6 @@ export class DocFormatter {
     return parts.join('').replaceAll(/\s*\n\s*/g, ' ')
   }
 
-  /**
-   * Formats a Markdown link as plain text: `text (URL)`, or within the documentation
-   * `text (see "heading" in rmqctl help NAME)`. A linked file that is not a help page is named by its path.
-   */
   #formatLink(text: string, href: string): string {
     if (URL.canParse(href)) return href.endsWith(text) ? text : `${text} (${href})`
     const [path = '', anchor = ''] = href.split('#')

@@ -5,11 +5,9 @@ import {compatibilityPages} from './compatibility_pages.js'
 import {rmqctlPages} from './rmqctl_pages.js'
 import type {HelpPages} from './shared.js'
 
-/** Returns the help pages for a tool. Compatibility mode uses the layout of RabbitMQ's CLI tools. */
 export const getHelpPages = ({isCompatibilityMode}: Tool): HelpPages =>
   isCompatibilityMode ? compatibilityPages : rmqctlPages
 
-/** Prints the help of the invoked command. */
 export function printHelp(io: Io, {tool, command}: {tool: Tool; command: Command}): void {
   io.print(`${getHelpPages(tool).formatCommand(tool, command, io.stdout)}\n`)
 }

@@ -6,12 +6,7 @@ import {escapeStyledForTerminal} from '../../output/terminal.js'
 import {raiseSignal} from '../../output/termination.js'
 import {measureWidth} from '../../output/width.js'
 
-/**
- * Prints help, through `$PAGER` or less if it is taller than the user's terminal. It returns when the pager has ended. If
- * the pager is disabled or cannot be started, the text is printed plainly.
- *
- * @param text without a final newline
- */
+/** Prints help, which has no final newline, through `$PAGER` or less if it is taller than the terminal. */
 export async function printPaged({io, env}: Context, text: string): Promise<void> {
   const {stdout} = io
   const isTerminal = stdout.isInteractive && stdout.canRedraw && !stdout.isBuffered && io.stdin.isTTY
@@ -26,11 +21,7 @@ function isTallerThan({rows, columns}: Output, text: string): boolean {
   return text.split('\n').reduce((sum, line) => sum + countRows(line), 0) > rows
 }
 
-/**
- * Shows a text in the pager, and waits for it to exit.
- *
- * @returns whether a pager was started. Its exit code is ignored, since some pagers report Ctrl-C as a failure.
- */
+/** Returns whether a pager ran. Its exit code is ignored, since some pagers report Ctrl-C as a failure. */
 async function runPager(env: NodeJS.ProcessEnv, text: string): Promise<boolean> {
   const pager = await startPager(env).catch(() => undefined)
   if (!pager) return false

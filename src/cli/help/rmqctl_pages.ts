@@ -95,10 +95,7 @@ export const rmqctlPages: HelpPages = {
   },
 }
 
-/**
- * Formats the main page of `rmqctl help`. `formatOverview` adds a description of the configured broker to it, and both
- * together must fit two screens of 80×24.
- */
+/** The main page, together with the line that `formatOverview` adds, must fit two screens of 80×24. */
 function formatMainPage({manifest, tool}: HelpTopic, stream: Output): string {
   const width = getWrapWidth(stream)
   const toItem = (id: string) => [id, manifest.commands.get(id)?.summary?.split(':')[0] ?? ''] as const
@@ -132,10 +129,7 @@ export async function formatPage(invocation: HelpTopic, name: string, stream: Ou
   return new DocFormatter(page.file, pages, stream).format() + formatSeeAlso(pages, name)
 }
 
-/**
- * Formats `rmqctl help commands` (the default), `rmqctl help options`, or the page of a command group such as
- * `topology`. If `invocation` has a topic, such as `queues`, the default page lists that topic's commands.
- */
+/** Formats `help commands` (those of the topic, if any), `help options`, or a command group such as `topology`. */
 function formatNamedPage(invocation: HelpTopic, stream: Output, name = 'commands'): string {
   if (name === 'options') return formatGlobalFlagsPage(stream)
   const {topic} = invocation
@@ -177,7 +171,6 @@ const shortForms: DescriptionListItem[] = [
   ['-h', '--help'],
 ]
 
-/** Formats the page `help options`, which lists the global flags. */
 function formatGlobalFlagsPage(stream: Output): string {
   const width = getWrapWidth(stream)
   const toItems = (flagDefinitions: FlagDefinitions) =>

@@ -13,22 +13,18 @@ import type {Io} from '../../output/io.js'
 import type {ConnectedCommand} from '../connection/connected_command.js'
 
 interface VhostList<R> {
-  /**
-   * Lists the objects of one virtual host. For `undefined`, it lists those of all virtual hosts, each with a `vhost` field.
-   */
+  /** For `undefined`, this lists the objects of all virtual hosts, each with a `vhost` field. */
   list(vhost: string | undefined): Promise<R[]>
   /** Whether the list grows with the number of queues or exchanges. If so, a large cluster is read one virtual host at a time. */
   growsWithTopology: boolean
 }
 
 /**
- * Fetches the objects of a list for --all-vhosts, each with a `vhost` field. It sends cluster-wide requests, but reads
- * each virtual host separately if `growsWithTopology` is set and the cluster is large (`overview.isLarge`), or if a
- * response is too large or overdue. Virtual hosts that the user can see but not access, as with the monitoring tag, are
- * skipped with a note.
+ * Fetches the objects of a list for --all-vhosts, each with a `vhost` field. It reads each virtual host separately if
+ * the cluster is large, or if a response is too large or overdue. Virtual hosts that the user can see but not access,
+ * as with the monitoring tag, are skipped with a note.
  *
- * @returns the objects in batches: all at once, or one batch for each virtual host, in byte order of the virtual host
- *   names
+ * @returns one batch of all objects, or one for each virtual host, in byte order of their names
  * @throws ToolError (77) if the user can see virtual hosts, but can access none of them
  */
 export async function* listInAllVhosts<R extends object>(
@@ -70,11 +66,7 @@ export function warnOfOmittedVhosts(io: Io, username: string, hidden: readonly s
   )
 }
 
-/**
- * Warns if the user lacks permissions in a virtual host, whose shovels and federation links the API then omits.
- *
- * @param onlyVhost the only virtual host to check; by default, all
- */
+/** Warns if the user lacks permissions in a virtual host, whose shovels and federation links the API then omits. */
 export async function warnOfHiddenLinks({client, io}: ConnectedCommand, onlyVhost: string | undefined): Promise<void> {
   const [user, names] = await Promise.all([session.whoami(client), vhosts.listNames(client)])
   const permitted = await findPermittedVhosts(client, names)
@@ -109,10 +101,8 @@ class VhostReader<R extends object> {
   }
 
   /**
-   * Returns the virtual hosts whose objects the user may not list: either all of `withoutPermissions` or none. Only
-   * some RabbitMQ versions require permissions for listing, so it finds out by trying one of these virtual hosts.
-   *
-   * @param withoutPermissions the virtual hosts in which the user has no permissions
+   * Returns all of `withoutPermissions` or none. Only some RabbitMQ versions require permissions for listing, so it
+   * tries one of these virtual hosts.
    */
   async confirmHidden(withoutPermissions: string[]): Promise<string[]> {
     const sample = withoutPermissions.find(isAddressable)

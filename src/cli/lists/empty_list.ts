@@ -20,11 +20,7 @@ interface EmptyList {
   listIn(vhost: string): Promise<unknown[]>
 }
 
-/**
- * Warns if the virtual host of --vhost does not exist, except in compatibility mode: rabbitmqctl does not report that.
- *
- * @returns whether it has warned
- */
+/** Returns whether it has warned. It is silent in compatibility mode, because rabbitmqctl does not report this. */
 export async function warnOfMissingVhost({client, io}: ConnectedCommand, vhost: string | undefined): Promise<boolean> {
   if (vhost === undefined || io.options.isCompatibilityMode) return false
   // The list has succeeded, so a failed lookup must not change the exit code.
@@ -51,11 +47,6 @@ export async function explainEmptyList(command: ConnectedCommand, list: EmptyLis
   return true
 }
 
-/**
- * Returns a hint on why a list is empty. It describes the access that the user lacks, if any. Otherwise it suggests
- * --all-vhosts if --vhost was not given and the list would have rows in another virtual host. At most
- * `maxVhostsToSearch` are tried.
- */
 async function findHint(client: HttpClient, {vhost, explicitVhost, listIn}: EmptyList): Promise<string | undefined> {
   const missingAccess = await describeMissingAccess(client, vhost)
   if (missingAccess !== undefined || vhost === undefined || explicitVhost !== undefined) return missingAccess

@@ -7,10 +7,7 @@ import {type Columns, column, getNestedField, parseColumnNames, readCell} from '
 import type {listFlags} from '../parser/flags.js'
 import {parseSelection, type Selection} from '../views/conditions.js'
 
-/**
- * The static members of a list command that define its columns and its order. See `ListCommand` for `key`, `toSortKey`
- * and `nameColumn`.
- */
+/** The static members of a `ListCommand` that define its columns and its order. */
 interface ListDefinition {
   flags?: FlagInput
   columns: Columns<never>
@@ -36,9 +33,7 @@ export class ListQuery {
   readonly #flags: ListFlags
 
   /**
-   * Determines the available columns, and parses --match and --where.
-   *
-   * @param spansProfiles whether to add a `profile` column, which is needed to merge the rows of several profiles
+   * @param spansProfiles whether to add a `profile` column, to merge the rows of several profiles
    * @throws UsageError for an invalid --match or --where
    */
   constructor(definition: ListDefinition, flags: ListFlags & {vhost?: string}, spansProfiles: boolean) {
@@ -65,11 +60,7 @@ export class ListQuery {
       throw new UsageError('--sort accepts one column')
   }
 
-  /**
-   * Returns the fields to request from the API: those needed to print, filter and sort the list.
-   *
-   * @param names the columns to print
-   */
+  /** Returns the API fields that are needed to print the columns `names`, and to filter and sort the list. */
   getRequiredFields(names: readonly string[]): string[] {
     const {columns, selection} = this
     const vhostColumn = this.vhostFilter === undefined ? undefined : columns.vhost
@@ -77,10 +68,7 @@ export class ListQuery {
     return [...new Set([this.#definition.key, ...read.map((each) => each?.requiredFields ?? [])].flat())]
   }
 
-  /**
-   * Names the requested columns that the API lacks, in a phrase that completes "the management API …"; `undefined` if it has
-   * all.
-   */
+  /** Names the columns that the API lacks, if any, in a phrase that completes "the management API …". */
   describeUnavailable(names: readonly string[]): string | undefined {
     const {columns} = this
     const empty = names
@@ -90,10 +78,8 @@ export class ListQuery {
   }
 
   /**
-   * Says what the API lacks for these columns, as a reason to hand the list to the node's CLI tool. The phrase completes
-   * "the management API …", such as `has no process IDs`.
-   *
-   * @returns `undefined` if the API lacks nothing, or if one of the columns exists only in rmqctl
+   * Returns the reason to hand the list to the CLI tool, in a phrase that completes "the management API …"; `undefined`
+   * if the API lacks nothing, or if a column is an extension.
    */
   findLimitation(names: readonly string[]): string | undefined {
     if (names.some((name) => this.columns[name]?.isExtension)) return undefined
@@ -101,7 +87,6 @@ export class ListQuery {
     return this.describeUnavailable(names) ?? (hasPids ? 'has no process IDs' : undefined)
   }
 
-  /** Returns the items that satisfy `vhostFilter`, --match and --where. */
   filter<R>(items: R[]): R[] {
     const {columns, vhostFilter: vhost, selection} = this
     const inVhost = vhost === undefined ? items : items.filter((item) => readCell(columns.vhost, item) === vhost)
@@ -124,7 +109,6 @@ export class ListQuery {
     return order.map((index) => items[index] as R)
   }
 
-  /** Whether the whole list is printed in its default order, that is, without --sort, --reverse and --limit. */
   get isNaturalOrder(): boolean {
     const {sort, reverse, limit} = this.#flags
     return sort === undefined && !reverse && limit === undefined

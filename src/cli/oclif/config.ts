@@ -37,10 +37,7 @@ const oclifVariables = {
   RMQCTL_DISABLE_THEME: 'true',
 }
 
-/**
- * Runs a task that loads oclif's `Config`, such as `Command.run`, with `oclifVariables` as defaults in `process.env`.
- * Without them, loading fails for a user who has no passwd entry, or an invalid theme.json.
- */
+/** Runs a task that loads oclif's `Config`, such as `Command.run`, with `oclifVariables` as defaults. */
 export function withOclifVariables<T>(task: () => Promise<T>): Promise<T> {
   for (const [name, value] of Object.entries(oclifVariables)) process.env[name] ??= value
   return task().finally(removeOclifVariables)

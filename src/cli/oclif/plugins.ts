@@ -28,9 +28,8 @@ export async function printPluginHelp(config: Config, id: string): Promise<void>
 }
 
 /**
- * Runs the command of a plugin, which parses its own command line.
+ * Runs the command of a plugin, which parses its own command line. `argv` omits the command's name.
  *
- * @param argv without the name of the command
  * @throws UsageError under RMQCTL_DRY_RUN, unless the command declares `static effect = 'read'`
  */
 export async function runPluginCommand(

@@ -12,26 +12,15 @@ import {readManifest} from '../parser/manifest.js'
 import {identifyTool} from '../parser/tools.js'
 import {removeOclifVariables, withOclifVariables} from './config.js'
 
-/**
- * The parsed command line, the context and any connection that a command receives from `main`, or from a command such as
- * `batch`.
- */
+/** What a command receives from `main`, or from an enclosing command such as `batch`. */
 export interface Scope {
   invocation: CommandInvocation
   context: Context
-  /**
-   * The connection of the enclosing command, such as `batch`. The inner command reuses that connection's settings and
-   * sockets, unless it has connection flags of its own.
-   */
+  /** The connection of the enclosing command, which is shared unless the inner one has connection flags. */
   parent?: Connection | undefined
-  /**
-   * For a line of a batch: the connection flags given to `batch` itself, as parsed values (`flags`) and as words of argv
-   * (`args`).
-   */
+  /** For a line of a batch: the connection flags of `batch` itself, parsed and as words of argv. */
   inherited?: {flags: ConnectionFlags; args: string[]}
-  /**
-   * A connection that the caller has prepared for this command, which then does not resolve the URL and credentials itself.
-   */
+  /** A connection that the caller has prepared, so that the command does not resolve the settings itself. */
   connection?: Connection
 }
 
@@ -50,18 +39,15 @@ export async function runCommand(scope: Scope): Promise<void> {
   await withOclifVariables(() => manifest.config.runCommand(command.id, createArgv(scope), command.loadable))
 }
 
-/**
- * Instantiates a command without running it, for callers that start many, such as `batch`. This avoids `runCommand`, which
- * would reload oclif's `Config` for every command.
- */
+/** Instantiates a command without running it. Unlike `runCommand`, this does not reload oclif's `Config`. */
 export function createCommand(scope: Scope): Runnable {
   const {manifest, command} = scope.invocation
   return new command.Class(createArgv(scope), manifest.config)
 }
 
 /**
- * Returns the `Scope` (parsed command line and `Context`) that rmqctl has registered for a command. A command started by a
- * plugin, a hook or `@oclif/test` has none, and gets a new one with the real standard streams and the real environment.
+ * Returns a command's `Scope`. A command started by a plugin, a hook or `@oclif/test` has none, and gets a new one with
+ * the real standard streams and environment.
  */
 export async function enterScope({id = '', argv, config}: Command): Promise<Scope> {
   removeOclifVariables()
@@ -71,12 +57,7 @@ export async function enterScope({id = '', argv, config}: Command): Promise<Scop
   return {context, invocation: await parseNested(context, config, id, argv)}
 }
 
-/**
- * Parses the command line of a command that is run by code, as if it had been typed after `rmqctl`.
- *
- * @param id such as `diagnostics:check_alarms`
- * @throws ToolError (64)
- */
+/** Parses the command line of a command that code runs, such as `diagnostics:check_alarms`. @throws ToolError (64) */
 export async function parseNested(
   context: Context,
   config: Config,

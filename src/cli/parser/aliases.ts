@@ -8,14 +8,12 @@ import {loadCommand, lookUpCommand} from './manifest.js'
 import {parseTokens, tokenize} from './tokenize.js'
 
 /**
- * Expands a user's alias as rabbitmqctl does: only if no command has the name, and not recursively. Flags before the alias
- * override those in it, and arguments after it are appended.
+ * Expands a user's alias as rabbitmqctl does: only if no command has the name, and not recursively. Flags before the
+ * alias override those in it, and arguments after it are appended.
  *
- * @param invocation a command line whose `name` is not a known command, and so may be an alias
  * @param file has one `name = command` per line; the last definition of a name wins
  * @returns `undefined` if there is no such alias, or it does not start with a command
- * @throws ConfigError (78) if a quote is not closed, if the alias contains --yes or --allow-data-loss, or if it contains
- *   --via and other users can write to `file`
+ * @throws ConfigError (78) for an unclosed quote, --yes or --allow-data-loss, or --via if others can write to `file`
  */
 export async function expandAlias(io: Io, invocation: Invocation, file: string): Promise<Invocation | undefined> {
   const {manifest, tool, rawArgv, name} = invocation
@@ -48,7 +46,6 @@ export async function expandAlias(io: Io, invocation: Invocation, file: string):
   return {...invocation, ...expanded, name: command.name, command, nameIndexes, aliasArgCount}
 }
 
-/** The text of each alias by its name; none if the file cannot be read. */
 function readAliases(io: Io, file: string): Map<string, string> {
   let text = ''
   try {
@@ -63,12 +60,7 @@ function readAliases(io: Io, file: string): Map<string, string> {
   return new Map(entries)
 }
 
-/**
- * Splits text at spaces as Elixir's OptionParser does: arguments may be in single or double quotes, a backslash escapes
- * a quote or a space (in quotes only the quote), and an empty last argument is dropped.
- *
- * @returns `undefined` if a quote is not closed
- */
+/** Splits text as Elixir's OptionParser does. Returns `undefined` if a quote is not closed. */
 export function splitAlias(text: string): string[] | undefined {
   const argv: string[] = []
   let arg = ''
@@ -89,11 +81,6 @@ export function splitAlias(text: string): string[] | undefined {
   return arg === '' ? argv : [...argv, arg]
 }
 
-/**
- * Reads the first character of `text`. An escaped quote or space, such as `\"`, is one character with a `length` of 2.
- *
- * @param quote the opening quotation mark if `text` is inside quotes, otherwise ''
- */
 function readCharacter(text: string, quote: string): {character: string; isEscaped: boolean; length: number} {
   const escaped = /^\\(["' ])/.exec(text)?.[1]
   if (escaped !== undefined && (quote === '' || escaped === quote))

@@ -1,9 +1,6 @@
 import {findClosestMatch} from '../../lib/suggestion.js'
 
-/**
- * Other names that users may type for each column, from the management UI, the HTTP API, `top` and other lists. If a
- * name fits several columns of a list, the column that comes first here is suggested.
- */
+/** Other names for each column, from the management UI, the API, `top` and other lists. The first that fits wins. */
 const foreignNames: Record<string, string> = {
   messages: 'total count depth length size backlog msgs message_count',
   messages_ready: 'ready',
@@ -39,10 +36,6 @@ const foreignNames: Record<string, string> = {
   name: 'queue queue_name exchange policy node connection channel',
 }
 
-/**
- * Returns the column to suggest for an unknown column name: one that `foreignNames` maps it to, the only one that contains
- * it as a word, or the one with the closest spelling.
- */
 export function suggestColumn(unknownName: string, columns: readonly string[]): string | undefined {
   const name = unknownName.toLowerCase().replaceAll(/[\s/-]+/g, '_')
   if (columns.includes(name)) return name

@@ -3,21 +3,16 @@ import type {Config} from '@oclif/core/config'
 import type {FormatterName} from '../../output/formatters/index.js'
 import type {Options} from './tokenize.js'
 
-/** A command that is ready to run. */
 export interface Runnable extends Command {
   /** Checks the command line without running it. @throws UsageError */
   checkCommandLine(): Promise<void>
-  /** Runs the command. */
   start(): Promise<void>
 }
 
 /** Whether a command may change a broker or the configuration file. */
 export type Effect = 'read' | 'write'
 
-/**
- * The static members of a command class that are read before the command is instantiated. Most are documented in
- * `BaseCommand`.
- */
+/** The static members that are read before a command is instantiated. `BaseCommand` documents most. */
 export interface CommandClass extends Omit<Command.Class, 'prototype'> {
   defaultFormatter: FormatterName
   supportsNagios?: boolean
@@ -25,10 +20,7 @@ export interface CommandClass extends Omit<Command.Class, 'prototype'> {
   columns?: object
   viaReason?: string
   effect: Effect
-  /**
-   * Whether these options make a `write` command read-only, as `--method GET` does. It then runs despite
-   * RMQCTL_DRY_RUN.
-   */
+  /** Whether these options make a `write` command read-only, so that it runs despite RMQCTL_DRY_RUN. */
   readsOnly?: (options: Options) => boolean
   singleClusterReason?: string | undefined
   writesFile?: boolean

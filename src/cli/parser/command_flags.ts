@@ -12,11 +12,8 @@ import {type FlagDefinitions, type Options, parseTokens, resolveFlagName, type T
 import {isDryRunByVariable} from './variables.js'
 
 /**
- * Parses the command's own flags, and rejects an invalid command line. With --help, the positional arguments are not
- * checked. The values stay text, which oclif converts later (see `toParserInput`). It also adds --dry-run for
- * RMQCTL_DRY_RUN, because every command line passes through here, including the lines of a batch.
- *
- * For `await COMMAND`, `options` is left empty, because the flags are parsed later with COMMAND.
+ * Parses and checks the command's own flags, whose values stay text. It adds --dry-run for RMQCTL_DRY_RUN, because
+ * every command line passes through here. For `await COMMAND`, `options` is empty, and is parsed with COMMAND.
  *
  * @throws UsageError; ConfigError (78) for an invalid RMQCTL_DRY_RUN
  */
@@ -53,7 +50,6 @@ export async function parseCommandFlags(
   }
 }
 
-/** Expands flag aliases, and selects the flags that the command accepts with this tool and this formatter. */
 async function resolveSyntax(invocation: CommandInvocation) {
   const {Class} = invocation.command
   const {isCompatibilityMode} = invocation.tool
@@ -97,11 +93,7 @@ const flagAliases = new Map([
   ['-o', '--formatter'],
 ])
 
-/**
- * Replaces flag aliases, except those that the command itself defines.
- *
- * @returns the same array if there are none
- */
+/** Returns the same array if there are no aliases to replace. */
 function expandFlagAliases(tokens: readonly Token[], definitions: FlagDefinitions): readonly Token[] {
   const isDefined = (flag: string) => resolveFlagName(flag.replace(/=.*/, ''), definitions) !== undefined
   const replaced = tokens.flatMap((token) => {
@@ -115,11 +107,7 @@ function expandFlagAliases(tokens: readonly Token[], definitions: FlagDefinition
   return replaced.every((token, index) => token === tokens[index]) ? tokens : replaced
 }
 
-/**
- * Checks that --match is given at most once.
- *
- * @throws UsageError for a second --match, which would replace the first instead of narrowing it as --where does
- */
+/** A second --match would replace the first, instead of narrowing it as --where does. */
 function assertSingleMatch(tokens: readonly Token[], options: Options): void {
   if (options.has('match') && tokens.filter((token) => token.type === 'flag' && token.name === '--match').length > 1)
     throw new UsageError(
@@ -127,11 +115,7 @@ function assertSingleMatch(tokens: readonly Token[], options: Options): void {
     )
 }
 
-/**
- * Checks that -n is not mistaken for --count or --limit.
- *
- * @throws UsageError for `-n 5`, which is a count in other tools but a node here
- */
+/** `-n 5` is a count in other tools, but a node here. */
 function assertNodeIsNotCount(options: Options, definitions: FlagDefinitions): void {
   const number = lastValue(options, 'node') ?? ''
   const intendedFlag = ['count', 'limit'].find((name) => resolveFlagName(`--${name}`, definitions) !== undefined)

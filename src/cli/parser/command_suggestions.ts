@@ -4,10 +4,7 @@ import type {Invocation} from './invocation.js'
 import {type Command, listCommands} from './manifest.js'
 import {getToolName} from './tools.js'
 
-/**
- * Maps unknown command names, from rabbitmqadmin v2 or commonly guessed, to the rmqctl command to suggest. The first
- * matching pattern wins.
- */
+/** The commands to suggest for names from rabbitmqadmin v2 and for common guesses. The first match wins. */
 const equivalents: ReadonlyArray<[guess: RegExp, commandLine: string]> = [
   [/^auth_attempts/, 'list_node_auth_attempt_stats'],
   [/^(clear|empty)_queue/, 'purge_queue'],
@@ -84,11 +81,7 @@ export function suggestCommand(guess: Guess): string | undefined {
   )
 }
 
-/**
- * Whether a command may be suggested as the correct spelling of `guess`, the unknown name that the user typed. Always
- * true for a read-only command. For a command that makes changes, `guess` must begin with a similar verb. If such a
- * command is a single word and needs --via, it is never suggested, so that `stomp` does not lead to `stop`.
- */
+/** A one-word write command that needs --via is never suggested, so that `stomp` does not lead to `stop`. */
 function mayBeMisspelled({name, entry}: Command, guess: string): boolean {
   if (entry.effect === 'read') return true
   const [verb = '', object] = splitWords(name)
@@ -103,10 +96,7 @@ function findCompletion(prefix: string, names: readonly string[]): string | unde
   return another === undefined && prefix.length > 2 ? match : undefined
 }
 
-/**
- * Finds the command that has the same keywords as an unknown one, such as list_queues for `queues list`, `list queues` or
- * `show_queues`. Up to two arguments are tried as part of the name.
- */
+/** Finds the command with the same keywords, such as list_queues for `queues list` or `show_queues`. */
 function findByKeywords({manifest, tool, topic, name, args}: Guess): string | undefined {
   const commands = ['', ...tool.subtopics].flatMap((each) => [...listCommands(manifest, each).values()])
   for (const argCount of [2, 1, 0]) {
@@ -122,10 +112,7 @@ function findByKeywords({manifest, tool, topic, name, args}: Guess): string | un
   return undefined
 }
 
-/**
- * Reduces a command name to its sorted keywords in the singular, for comparison. Verbs that only read are omitted, so
- * `list_queues` becomes `queue`.
- */
+/** Returns the sorted keywords in the singular, without verbs that only read: `list_queues` becomes `queue`. */
 const toKeywords = (phrase: string) =>
   splitWords(phrase)
     .filter((word) => !fillers.has(word) && !readVerbs.has(word))

@@ -1,7 +1,4 @@
-/**
- * This module finds the guides and reference pages that `rmqctl help` shows. They are read from `docs`, which every package
- * contains.
- */
+/** Finds the pages that `rmqctl help` shows. They are read from `docs`, which every package contains. */
 
 import {existsSync, readdirSync, readFileSync} from 'node:fs'
 import {basename, join} from 'node:path'
@@ -15,10 +12,7 @@ export interface DocPage {
   section: string
   /** The name with its section, such as `guides/kubernetes`. `rmqctl help` always accepts it. */
   fullName: string
-  /**
-   * The shortest NAME with which `rmqctl help NAME` shows this page, such as `kubernetes`. It equals `fullName` if the short
-   * form already shows something else, such as the help of a command or another page.
-   */
+  /** The shortest name that `rmqctl help` accepts, such as `kubernetes`; `fullName` if that name is taken. */
   name: string
   /** The absolute path of the Markdown file. */
   file: string
@@ -26,10 +20,7 @@ export interface DocPage {
 
 type Program = Pick<Invocation, 'manifest' | 'tool'>
 
-/**
- * Lists the documentation pages that `rmqctl help` can show: first the guides, then the reference pages. The list is
- * empty if the `docs` directory was removed, as in some container images.
- */
+/** Lists the guides, then the reference pages; none if `docs` was removed, as in some container images. */
 export function listDocPages({manifest, tool}: Program): DocPage[] {
   const takenNames = new Set([...manifest.commands.keys(), ...tool.subtopics, ...helpPages, ...docSections])
   const docs = join(manifest.config.root, 'docs')
@@ -59,7 +50,6 @@ export const listPageNames = (program: Program): string[] => [
   ...listDocPages(program).map(({name}) => name),
 ]
 
-/** Returns the first heading of a page. */
 export const readTitle = ({file}: DocPage): string => /^# (.*)/m.exec(readFileSync(file, 'utf8'))?.[1] ?? ''
 
 /** Lists the three pages that mention a word most often. */
@@ -74,10 +64,7 @@ export function searchDocPages(pages: readonly DocPage[], word: string): DocPage
     .map(({page}) => page)
 }
 
-/**
- * Returns the "See also" paragraph of `rmqctl help NAME`, which lists other pages of the same name, such as `guides/NAME`;
- * '' if there are none.
- */
+/** Returns the "See also" paragraph for other pages of the same name, such as `guides/NAME`, or ''. */
 export function formatSeeAlso(pages: readonly DocPage[], name: string): string {
   const hiddenPages = pages.filter((page) => page.name === `${page.section}/${name}`)
   const lines = hiddenPages.map((page) => `See also: rmqctl help ${page.name}`)

@@ -4,8 +4,7 @@ import {type CommandLine, type Invocation, lastValue, type Program, parseCommand
 import {loadCommand, lookUpCommand} from './manifest.js'
 
 /**
- * Loads the command that a command line names, directly or through a user's alias. Only the global flags are known at
- * this point: `parseCommandFlags` parses the others.
+ * Loads the command that a command line names, directly or through an alias. Only the global flags are known yet.
  *
  * @throws ConfigError (78) for an alias that `expandAlias` rejects
  */
@@ -34,7 +33,7 @@ export async function findCommand(
   return (await expandAlias(context.io, invocation, aliasesFile)) ?? invocation
 }
 
-/** Finds the command that `await` repeats, such as `ping` in `rmqctl -q await ping`, by parsing argv again without `await`. */
+/** Finds the command that `await` repeats, such as `ping` in `rmqctl -q await ping`. */
 export async function findWrappedCommand(context: Context, wrapper: Invocation): Promise<Invocation> {
   const [nameIndex = 0] = wrapper.nameIndexes
   return findCommand(context, await parseCommandLine(wrapper.argv.toSpliced(nameIndex, 1)), wrapper)

@@ -10,11 +10,7 @@ export const repeatable = (options: {helpValue: string; summary: string; exclusi
 export const extensionFlags = <F extends FlagInput>(flags: F): F =>
   inHelpGroup(extensionHelpGroup, mapValues(flags, (flag): object => ({...flag, isExtension: true})) as F)
 
-/**
- * Whether a flag exists only in rmqctl, as marked by `extensionFlags`.
- *
- * @param flag the definition from the command's class. The copy in oclif's manifest lacks the mark.
- */
+/** Pass the definition from the command's class, because the copy in oclif's manifest lacks the mark. */
 const isExtensionFlag = (flag: object = {}): boolean => 'isExtension' in flag
 
 /** The `helpGroup` of the flags that the help omits in compatibility mode. */
@@ -51,8 +47,7 @@ export const generalFlags = {
 }
 
 /**
- * Flags of rabbitmqctl that have no effect over HTTP. Each is ignored with a warning, unless the command defines its
- * own flag of that name.
+ * Flags of rabbitmqctl that have no effect over HTTP. They are ignored with a warning, unless a command has its own.
  */
 export const ignoredFlags = {
   longnames: Flags.boolean({char: 'l', hidden: true}),
@@ -65,10 +60,7 @@ export const ignoredFlags = {
   'enabled-plugins-file': Flags.string({hidden: true}),
 }
 
-/**
- * The flags that select the broker and the credentials. To avoid clashes with RabbitMQ's CLI tools, they have no short
- * forms, and no name that those tools use.
- */
+/** To avoid clashes with RabbitMQ's CLI tools, these flags have no short forms, and no name that those tools use. */
 export const connectionFlags = {
   url: repeatable({
     helpValue: '<url>',
@@ -135,10 +127,6 @@ export const connectionFlags = {
   'trace-http': Flags.boolean({summary: 'Print the method, URL, status and time of each request to stderr'}),
 }
 
-/**
- * The --yes flag, which confirms a change to many objects or on several clusters. Without it, such a change is only
- * previewed.
- */
 export const yesFlag = extensionFlags({
   yes: Flags.boolean({summary: 'Confirm a change to all clusters or objects that a pattern selects'}),
 })
@@ -151,13 +139,9 @@ export const ifExistsFlag = extensionFlags({
 /** The global flags that the help shows, by heading. */
 export const globalFlagGroups = {'General Options': generalFlags, 'Connection Options': connectionFlags}
 
-/**
- * The flags that every command accepts. They are not `baseFlags`, which oclif would repeat in its manifest for each
- * command.
- */
+/** The flags of every command. They are not `baseFlags`, which oclif's manifest would repeat for each command. */
 export const globalFlags = {...generalFlags, ...ignoredFlags, ...connectionFlags, ...yesFlag}
 
-/** Flags of the table formatter. */
 export const tableFlags = {
   'table-headers': Flags.boolean({allowNo: true, default: true, hidden: true}),
   'pad-to-header': Flags.boolean({hidden: true}),
@@ -171,7 +155,6 @@ export const integer = Flags.custom<number | bigint>({
   },
 })
 
-/** The --vhost flag, for the `flags` of a command that can act on one virtual host. */
 export const vhost = {vhost: generalFlags.vhost}
 
 /** The --timeout flag, for the commands whose usage line shows it. Every command accepts it. */
@@ -188,7 +171,6 @@ const watchInterval = Flags.custom<number>({
   },
 })
 
-/** The --watch flag, which runs a command again every few seconds and refreshes its output, until interrupted. */
 export const watchFlag = {
   watch: withOptionalValue(
     watchInterval({
@@ -233,7 +215,6 @@ export function findOwnFlag(
   return [...names].find((name) => !(name in yesFlag) && isOwn(name))
 }
 
-/** The argument and flag definitions of a command, as the parser reads them. */
 export interface CommandDefinition {
   args: ArgInput
   flags: FlagInput
@@ -243,11 +224,7 @@ export interface CommandDefinition {
 const flagsWithTable = new WeakMap<object, FlagInput>()
 const flagsWithoutTable = new WeakMap<object, FlagInput>()
 
-/**
- * Returns all flags of a command, including the global ones. The result is cached.
- *
- * @param isTable whether to include `tableFlags`, which are valid only with the table formatter
- */
+/** Returns all flags of a command, including the global ones. `tableFlags` are included only if `isTable`. */
 export function getFlagDefinitions(Class: Omit<CommandDefinition, 'args'>, isTable = true): FlagInput {
   const cache = isTable ? flagsWithTable : flagsWithoutTable
   return getOrCompute(cache, Class, () => ({
@@ -258,20 +235,14 @@ export function getFlagDefinitions(Class: Omit<CommandDefinition, 'args'>, isTab
   }))
 }
 
-/**
- * Returns the flags that a command accepts when rmqctl acts as one of RabbitMQ's CLI tools: all but those marked with
- * `extensionFlags`.
- */
+/** Returns the flags that a command accepts in compatibility mode. */
 export function getCompatibleFlagDefinitions(Class: Omit<CommandDefinition, 'args'>, isTable = true): FlagInput {
   return Object.fromEntries(
     Object.entries(getFlagDefinitions(Class, isTable)).filter(([, flag]) => !isExtensionFlag(flag)),
   )
 }
 
-/**
- * Returns the definitions of a command's positional arguments. If --match or --where selects the objects, as in
- * `delete_queue --match ^tmp`, the first argument (the object's name) is left out.
- */
+/** Returns a command's positional arguments, without the first if --match or --where replaces it. */
 export const getArgDefinitions = (Class: CommandDefinition, options: GivenFlags): ArgInput =>
   selectsObjects(Class, options) ? Object.fromEntries(Object.entries(Class.args).slice(1)) : Class.args
 

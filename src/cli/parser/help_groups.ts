@@ -1,9 +1,6 @@
 import type {Command} from './manifest.js'
 
-/**
- * The pages of `rmqctl help GROUP`, each with a pattern for the headings of the command list that it shows. The page `other`
- * shows the remaining headings.
- */
+/** The pages of `rmqctl help GROUP`, each with a pattern for the headings that it shows. */
 export const commandGroups: [name: string, summary: string, headings: RegExp][] = [
   ['topology', 'Queues, exchanges and bindings', /^(Queues|Exchanges)/],
   ['messages', 'Messages, shovels and federation', /^(Messages|Shovel|Federation)/],
@@ -20,9 +17,7 @@ export const helpPages = [...commandGroups.map(([name]) => name), 'commands', 'o
 
 const viaOnlyGroup = "Require --via, which runs the node's CLI tools"
 
-/**
- * The headings that come first in the help's list of commands, in this order. The others follow by name, then `lastGroups`.
- */
+/** These headings come first. The others follow by name, then `lastGroups`. */
 const firstGroups = [
   ...['Queues', 'Messages', 'Exchanges and bindings', 'Definitions', 'Monitoring, observability and health checks'],
   ...['Users', 'Access Control', 'Virtual hosts', 'Policies', 'Parameters', 'Cluster', 'Nodes', 'Replication'],
@@ -30,10 +25,7 @@ const firstGroups = [
 ]
 const lastGroups = ['Other', 'Topics', viaOnlyGroup, 'Deprecated']
 
-/**
- * The help headings of commands that are not listed under their `section`. For example, rmqctl's help puts
- * `list_queues` under `Queues`, whereas rabbitmqctl's puts it under monitoring and health checks.
- */
+/** The headings of commands that rmqctl's help lists elsewhere than rabbitmqctl's. */
 const groupOverrides: Record<string, string> = {
   list_queues: 'Queues',
   list_exchanges: 'Exchanges and bindings',
@@ -42,10 +34,7 @@ const groupOverrides: Record<string, string> = {
 
 type Listed = Pick<Command, 'name' | 'entry'>
 
-/**
- * Returns the help heading for a command's subject, such as `Queues`. Unlike `groupOf`, it does not give the commands that
- * need --via a separate heading.
- */
+/** Returns the heading for a command's subject, such as `Queues`, even if the command needs --via. */
 export const sectionOf = ({name, entry}: Listed): string => groupOverrides[name] ?? entry.section
 
 /** The heading under which the help and the manual list a command. */

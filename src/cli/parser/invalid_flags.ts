@@ -79,7 +79,6 @@ const commandAdvice: Record<string, string> = {
   'add_user --tags': 'use set_user_tags afterwards',
 }
 
-/** Returns advice for the error about an unknown flag, such as `did you mean --url?` or `<source> is an argument`. */
 function findFlagAdvice(spelling: string, {command}: Invocation, definitions: FlagDefinitions): string | undefined {
   const advice = commandAdvice[`${command?.entry.id} ${spelling}`]
   if (advice) return advice
@@ -156,9 +155,7 @@ const isLetterGroup = (arg: string) => /^-[^-=]{2}/.test(arg)
 
 /**
  * Rejects malformed global flags before the command's name. They may be why no command was found: in
- * `rmqctl -t list_queues`, -t takes the command's name as its value.
- *
- * @throws ToolError (64)
+ * `rmqctl -t list_queues`, -t takes the name as its value. @throws ToolError (64)
  */
 export async function assertLeadingFlags(invocation: Invocation): Promise<void> {
   const end = invocation.name === '' ? invocation.argv.length : (invocation.nameIndexes.at(-1) ?? 0)

@@ -23,7 +23,6 @@ export interface Invocation {
   readonly rawArgv: readonly string[]
   /** The command line with an alias expanded. */
   readonly argv: readonly string[]
-  /** The tokens of `argv`. */
   readonly tokens: readonly Token[]
   /** The topic of the command, such as `diagnostics`. */
   readonly topic: string
@@ -37,16 +36,12 @@ export interface Invocation {
   readonly aliasArgCount: number
   /** The arguments of the command, as text. */
   readonly args: readonly string[]
-  /**
-   * The flags on the command line, by name; only the global ones until `parseCommandFlags` has run. Their values are
-   * still strings or booleans, which oclif has not converted yet.
-   */
+  /** The flags on the command line, not yet converted by oclif; only the global ones before `parseCommandFlags`. */
   readonly options: Options
   /** Whether --json or -o has chosen the formatter, rather than rabbitmqctl's --formatter. Set by `parseCommandFlags`. */
   readonly hasFormatterAlias?: boolean
 }
 
-/** An invocation that names a command. */
 export type CommandInvocation = Invocation & {readonly command: LoadedCommand}
 
 export const hasCommand = (invocation: Invocation): invocation is CommandInvocation => invocation.command !== undefined
@@ -58,7 +53,6 @@ export const getCommandArgv = ({argv, nameIndexes}: Invocation): string[] =>
 /** Which tool was called, and the manifest in which to look up its commands. */
 export type Program = Pick<Invocation, 'manifest' | 'tool'>
 
-/** The last value that was given for a flag. */
 export const lastValue = (options: Options, name: string): string | undefined => {
   const value = options.get(name)
   return typeof value === 'object' ? value.at(-1) : undefined

@@ -24,7 +24,7 @@ export interface LoadedCommand extends Command {
   Class: CommandClass
 }
 
-/** Collects the built-in commands from oclif's manifest. In compatibility mode, it omits those that exist only in rmqctl. */
+/** Collects the built-in commands from oclif's manifest, without the extensions in compatibility mode. */
 export function readManifest(config: Config, tool: Tool): Manifest {
   const commands = new Map<string, OclifCommand.Loadable>()
   for (const command of config.plugins.get(config.name)?.commands ?? []) {
@@ -59,7 +59,6 @@ function toCommand(loadable: OclifCommand.Loadable, topic: string, name: string)
   return {id: loadable.id, topic, name, loadable, entry}
 }
 
-/** The result of looking up the command that a command line begins with. */
 export interface Lookup {
   /** The command's topic: `diagnostics` for both `rmqctl diagnostics status` and `rabbitmq-diagnostics status`. */
   topic: string

@@ -4,10 +4,7 @@ import type {ExitName} from '../../lib/errors.js'
 import type {Effect} from './command_class.js'
 import {extensionHelpGroup} from './flags.js'
 
-/**
- * The static members of a command that oclif copies into its manifest. They are declared by `BaseCommand` or by oclif's
- * `Command`.
- */
+/** The static members of a command that oclif copies into its manifest. */
 interface CommandStatics {
   id: string
   aliases: string[]
@@ -30,10 +27,7 @@ interface CommandStatics {
 export interface ManifestEntry extends CommandStatics {
   usage: string
   args: Record<string, {name: string; description: string; required?: boolean; multiple?: boolean}>
-  /**
-   * The flags that the command's class declares. A global flag, such as --vhost, is included only if the class declares it
-   * too.
-   */
+  /** The flags that the command's class declares, which omits most global ones. */
   flags: Record<string, ManifestFlag>
   /** The sorted names of the columns that the command can print, or can test with a flag such as --where. */
   columns: string[] | undefined
@@ -94,7 +88,6 @@ function deriveUsage({id, args, flags}: Command.Cached): string {
   return [id.split(':').at(-1), ...flagUsages, ...argUsages].join(' ')
 }
 
-/** Appends `(default: VALUE)` to the help text of a flag or an argument, unless the text already names a default. */
 function withDefault(text = '', value: unknown): string {
   const isShown = ['string', 'number'].includes(typeof value) && value !== '' && !text.includes('(default')
   return isShown ? `${text} (default: ${value})` : text

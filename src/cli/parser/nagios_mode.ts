@@ -3,10 +3,7 @@ import type {CommandClass} from './command_class.js'
 import type {Invocation} from './invocation.js'
 import type {Token} from './tokenize.js'
 
-/**
- * Whether a command line has `--formatter nagios`, so that every error is reported as UNKNOWN. It reads the tokens, because
- * the rest of the command line may be invalid.
- */
+/** Whether there is `--formatter nagios`. It reads the tokens, because the rest of the command line may be invalid. */
 export function isNagiosMode(tokens: readonly Token[]): boolean {
   const formatters = tokens.flatMap((token, index) => {
     if (token.type !== 'flag' || !['--formatter', '-o'].includes(token.name)) return []
@@ -17,8 +14,7 @@ export function isNagiosMode(tokens: readonly Token[]): boolean {
 }
 
 /**
- * Checks that a command line with `--formatter nagios` really runs a health check. Nagios would take the exit code 0 of
- * anything else for a healthy broker.
+ * Nagios would take the exit code 0 of anything but a health check for a healthy broker.
  *
  * @throws UsageError for a command without `supportsNagios`, and for --dry-run or --json
  */

@@ -24,15 +24,13 @@ const parserMessages: [pattern: RegExp, sentence: string][] = [
   [/^At least one of the following must be provided: ([^\n]*).*/s, 'at least one of $1 is required'],
 ]
 
-/** Whether an error comes from oclif. A plugin has its own copy of oclif, so `instanceof CLIError` would miss its errors. */
+/** A plugin has its own copy of oclif, so `instanceof CLIError` would miss its errors. */
 const isOclifError = (error: unknown): error is Error & {oclif: {exit?: number}; code?: string} =>
   error instanceof Error && 'oclif' in error
 
 /**
- * Converts an oclif error to an rmqctl error, and returns any other error unchanged.
- *
- * - A parser error becomes a UsageError (64) about the first problem.
- * - An error from `this.error` or `this.exit` in a hook or a plugin becomes a ToolError with the same exit code.
+ * Converts an error of oclif's parser to a UsageError (64), and one from `this.error` or `this.exit` in a hook or a
+ * plugin to a ToolError with the same exit code. Returns any other error unchanged.
  */
 export function fromOclifError(error: unknown): unknown {
   if (!isOclifError(error)) return error
@@ -48,10 +46,8 @@ export function fromOclifError(error: unknown): unknown {
 }
 
 /**
- * Formats the message of a failed `parse` for the end of a usage error, such as ` (expected an integer)`.
- *
- * @param name the name of the flag or the argument. If the name suggests a secret, as `password` does, the result is
- *   empty, because the message may quote the value.
+ * Formats the message of a failed `parse` for the end of a usage error, such as ` (expected an integer)`. The result is
+ * empty if `name` suggests a secret, because the message may quote the value.
  */
 export function formatParseReason(name: string, message = ''): string {
   const [firstLine = ''] = message.split('\n')

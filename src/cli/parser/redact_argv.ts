@@ -7,27 +7,18 @@ import type {Invocation} from './invocation.js'
 export const redactCommandName = (name: string, argv: readonly string[]): string =>
   redactArgv(argv)[argv.indexOf(name)] ?? name
 
-/**
- * Marks the definition of a positional argument as secret, so that it is redacted wherever a command line is printed.
- *
- * @param part `'value'` redacts only the text after the equals sign of a `key=value` argument
- */
+/** Marks an argument to be redacted in printed command lines. `'value'` redacts only the value of `key=value`. */
 export const secret = <A extends object>(arg: A, part: 'all' | 'value' = 'all') => ({...arg, secret: part})
 
-/**
- * Finds the first argument of a command that is marked with `secret`; the index is -1 if there is none. Pass the `args` of
- * the command's class, because oclif's manifest lacks the mark.
- */
+/** Finds the first `secret` argument, or index -1. Pass the class's `args`, since oclif's manifest lacks the mark. */
 export function findSecretArg(args: ArgInput = {}): {index: number; part: unknown} {
   const parts = Object.values(args).map((arg) => 'secret' in arg && arg.secret)
   return {index: parts.findIndex(Boolean), part: parts.find(Boolean)}
 }
 
 /**
- * Redacts a command line of rmqctl, which may be invalid. If the command takes a secret, unknown flags are redacted too,
- * since `-hunter2` may be the password.
- *
- * @param form the field of `invocation` to redact: `argv` has any alias expanded, and `rawArgv` is as it was typed
+ * Redacts a command line, which may be invalid. If the command takes a secret, unknown flags are redacted too, since
+ * `-hunter2` may be the password.
  */
 export function redactCommandLine(invocation: Invocation, form: 'argv' | 'rawArgv'): string[] {
   const {[form]: argv, command, nameIndexes, aliasArgCount} = invocation
@@ -54,10 +45,6 @@ export function redactCommandLine(invocation: Invocation, form: 'argv' | 'rawArg
   })
 }
 
-/**
- * Redacts the value in a token such as `--password=…`. If the command takes a secret argument, an unknown flag of more
- * than one letter is hidden entirely, since it may be a password that begins with a dash.
- */
 function redactFlag(arg: string, knownFlags: ReadonlyMap<string, {name: string}>, takesSecret: boolean): string {
   const [flag = ''] = arg.split('=', 1)
   if (takesSecret && !knownFlags.has(flag) && arg.length > 2) return '****'

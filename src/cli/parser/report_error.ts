@@ -14,11 +14,9 @@ import {describeUsageError, findConnectionAdvice, findOptionAdvice} from './usag
 type FailedInvocation = Pick<Invocation, 'tool' | 'rawArgv' | 'tokens'> | Invocation
 
 /**
- * Prints an error that ended a command.
+ * Prints an error that ended a command, and returns the exit code.
  *
- * @param invocation the command line, as far as it was parsed
- * @param isStandalone false for a command within another, such as a line of a batch, which gets no advice on global options
- * @returns the exit code
+ * @param isStandalone false for a nested command, such as a line of a batch, which gets no advice on global options
  */
 export async function reportError(
   context: Context,
@@ -64,10 +62,6 @@ function printUsageError(io: Io, error: UsageError, invocation: CommandInvocatio
   io.errorVerbatim(`${error.heading}: ${redactSecrets(error.message)}\nArguments given:\n\t${redactedArgs}\n`, usage)
 }
 
-/**
- * Prints advice after an error: how to correct a misused global option, such as an unquoted --via, or, after a failed
- * connection, how to select another broker.
- */
 async function printOptionAdvice(
   context: Context,
   error: ToolError,
@@ -79,10 +73,8 @@ async function printOptionAdvice(
 }
 
 /**
- * Prints a `ToolError`. Secrets are redacted, since the broker echoes rejected values such as a URI with its password.
- * Control characters are escaped, except in text that may be JSON or YAML, or that must match rabbitmqctl's output.
- *
- * @param isExtension whether the failed command exists only in rmqctl
+ * Secrets are redacted, since the broker echoes rejected values such as a URI with its password. Control characters are
+ * escaped, except in text that may be JSON or YAML, or that must match rabbitmqctl's output.
  */
 function printToolError(io: Io, error: ToolError, isExtension: boolean): void {
   const lines = error.lines.map((line) => redactSecrets(line))
@@ -95,11 +87,7 @@ function printToolError(io: Io, error: ToolError, isExtension: boolean): void {
   else io.errorVerbatim(redactSecrets(error.report))
 }
 
-/**
- * Runs a command within another, such as a line of a batch, and prints any error to the inner command's own streams.
- *
- * @returns the exit code
- */
+/** Runs a command within another, prints any error to the inner command's streams, and returns the exit code. */
 export const runNested = (
   {context, invocation}: {context: Context; invocation: Invocation},
   start: () => Promise<void>,

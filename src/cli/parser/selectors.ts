@@ -4,10 +4,7 @@ import {compileFilterPattern} from '../../model/byte_pattern.js'
 import type {Options} from './tokenize.js'
 
 interface SelectorSyntax {
-  /**
-   * Matches the text before the regular expression in a flag's value, such as `name~` in `--where name~^tmp`. A value
-   * without this prefix, such as `messages=0`, contains no regular expression.
-   */
+  /** Matches the text before the regular expression, such as `name~`. A value without it contains none. */
   prefix: RegExp
   compile: (pattern: string) => (name: string) => boolean
 }
@@ -24,17 +21,14 @@ export const selectorFlags: Readonly<Record<string, SelectorSyntax>> = {
 }
 
 /**
- * Matches a --where condition that tests for a non-empty column, such as `policy~.`. Such a condition is exempt from
- * the check for catch-all patterns. Conditions on `name`, `user` and `vhost` do not match: these columns are never
- * empty, so the condition would select every object.
+ * Matches a --where condition that tests for a non-empty column, such as `policy~.`, which is not a catch-all pattern.
+ * `name`, `user` and `vhost` are excluded, because they are never empty.
  */
 const presenceTest = /^(?!(?:name|user|vhost)\b)[\w.-]+\s*~\s*(?:\.\+?|\^\.\+\$)$/
 
 /**
- * Checks the regular expressions in --match and the other `selectorFlags` of a write command.
- *
- * @throws UsageError (64) if a pattern other than `.*` and `^$` matches every name or the empty name, as it may if a shell
- *   variable in it was unset
+ * @throws UsageError (64) if a pattern in the `selectorFlags` of a write command, other than `.*` and `^$`, matches
+ *   every name or the empty name, as it may if a shell variable in it was unset
  */
 export function assertDeliberateSelectors(options: Options): void {
   for (const [name, syntax] of Object.entries(selectorFlags)) {

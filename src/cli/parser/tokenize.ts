@@ -1,7 +1,6 @@
 import type {FlagInput, OptionFlag} from '@oclif/core/interfaces'
 import {isFlag} from '../../lib/redact.js'
 
-/** Flag definitions by name, in oclif's format. */
 export type FlagDefinitions = FlagInput
 
 /** The flags that were given, by name: the values, or the state of a boolean flag. */
@@ -47,15 +46,12 @@ export interface InvalidFlag {
   spelling: string
   /** The rejected value; empty if the value is missing or the flag is unknown. */
   value: string
-  /** The position in argv. */
   index: number
   /** The message of the flag's `parse`, if that has rejected the value. It may quote the value. */
   reason?: string
 }
 
-/**
- * The result of parsing one flag token: its name and value, or why it is invalid, and whether it consumes the next token.
- */
+/** A parsed flag token, and whether it consumes the next token. */
 type FlagReading = {takesNext: boolean} & ({name: string; value: string | boolean} | {invalid: InvalidFlag})
 
 /**
@@ -98,7 +94,6 @@ export async function parseTokens(tokens: readonly Token[], definitions: FlagDef
   return {args: values.map(({text}) => text), argIndexes: values.map(({index}) => index), options, invalid}
 }
 
-/** Adds a value to the earlier values of a flag with `multiple`. For any other flag, the value replaces them. */
 function mergeValue(
   flag: FlagDefinitions[string] | undefined,
   earlier: boolean | string[] | undefined,
@@ -191,11 +186,7 @@ function splitGroup(group: string, inline: string | undefined): string[] {
   return value === undefined ? letters : [...letters.slice(0, -1), `${letters.at(-1)}=${value}`]
 }
 
-/**
- * Calls a flag's `parse` function on a value, and returns its error message, if any. This runs ahead of oclif's parser, so
- * that a bad value is listed among the invalid flags, as in rabbitmqctl. A flag that has a `delimiter`, or whose `parse`
- * needs the command object, passes here and is checked by oclif later.
- */
+/** Runs ahead of oclif's parser, so that a bad value is listed among the invalid flags, as in rabbitmqctl. */
 async function findValueProblem(flag: OptionFlag<unknown>, value: string): Promise<string | undefined> {
   // oclif splits the value before it calls `parse`.
   if (flag.delimiter) return undefined

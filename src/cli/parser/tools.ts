@@ -18,7 +18,6 @@ const extensionTopics: Readonly<Record<string, string>> = {
 
 /** The tool that the user called. */
 export interface Tool {
-  /** Whether rmqctl acts as one of RabbitMQ's CLI tools, without its extensions. */
   readonly isCompatibilityMode: boolean
   /** `rmqctl`, or the name of the RabbitMQ tool that it acts as, such as `rabbitmq-queues`. */
   readonly name: string
@@ -28,10 +27,7 @@ export interface Tool {
   readonly subtopics: readonly string[]
 }
 
-/**
- * Identifies the tool by the path or name with which the program was started. Any name but that of a RabbitMQ CLI tool
- * means rmqctl.
- */
+/** Identifies the tool by the path with which the program was started. Any unknown name means rmqctl. */
 export function identifyTool(path: string): Tool {
   const name = basename(path).replace(/\.\w+$/, '')
   // rabbitmqadmin has a separate parser, in src/cli/rabbitmqadmin/.

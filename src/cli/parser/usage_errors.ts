@@ -65,10 +65,6 @@ export function describeUsageError(stream: Output, error: UsageError, invocation
   ].join('\n')
 }
 
-/**
- * Returns advice for a usage error, such as the column that a misspelt name may stand for, or to use --match if a positional
- * argument looks like a pattern.
- */
 function findAdvice(error: UsageError, {command, args}: Invocation): string | undefined {
   if (!command) return undefined
   const {flags, columns = []} = command.entry
@@ -100,10 +96,7 @@ export function suggestOptionsPage({command, tokens, nameIndexes: [nameIndex = 0
   return hasOption ? "For the global options, run 'rmqctl help options'." : undefined
 }
 
-/**
- * Programs that need further arguments to reach a node, each with an example. If --via is only such a name, the user has
- * probably forgotten the quotes in `--via 'docker exec -i CONTAINER'`.
- */
+/** Programs that need further arguments to reach a node, each with an example. */
 const viaArguments = new Map([
   ['docker', 'exec -i CONTAINER'],
   ['docker-compose', 'exec -T SERVICE'],
@@ -114,10 +107,7 @@ const viaArguments = new Map([
   ['ssh', '{host} {command}'],
 ])
 
-/**
- * Suggests quotes if the shell has split the value of --via, as in `--via docker exec …`. The advice shows an example
- * instead of the user's words, which may be secret.
- */
+/** The shell splits an unquoted --via. The advice shows an example instead of the user's words, which may be secret. */
 function suggestQuotedVia({options, argv}: Invocation): string | undefined {
   const formatExample = (program = '') => viaArguments.has(program) && `${program} ${viaArguments.get(program)}`
   const via = lastValue(options, 'via')
@@ -131,11 +121,10 @@ function suggestQuotedVia({options, argv}: Invocation): string | undefined {
   return example ? `Put the whole template in quotes, as in --via ${shellQuote(example)}.` : undefined
 }
 
-/** Returns advice if a usage error may come from one of two mistakes: an option after `help`, or --via without quotes. */
 export const findOptionAdvice = (invocation: Invocation): string | undefined =>
   suggestOptionsPage(invocation) ?? suggestQuotedVia(invocation)
 
-/** Returns lines of advice after a failed connection: to try a saved profile, to run `doctor`, or to set a URL if none is set. */
+/** Returns lines of advice after a failed connection. */
 export async function findConnectionAdvice(
   error: ToolError,
   context: Context,
@@ -158,13 +147,6 @@ const isUnreachable = (error: ToolError) =>
   (error instanceof TimedOut && error.limit === 'connect') ||
   /^(connect|getaddrinfo)$/.test((error.cause as NodeJS.ErrnoException | undefined)?.syscall ?? '')
 
-/**
- * Returns the advice to try a saved profile after a failed connection. It names the profiles only if stderr is a
- * terminal.
- *
- * @returns `undefined` if a flag such as --url or --profile has chosen the broker, or if there is no profile other than
- *   the default one
- */
 async function describeProfiles(context: Context, options: Options): Promise<string | undefined> {
   const isChosen = [...options.keys()].some((name) => name === 'profile' || isAddressKey(name))
   if (isChosen) return undefined

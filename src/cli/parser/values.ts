@@ -6,28 +6,19 @@ import type {Invocation} from './invocation.js'
 import {formatParseReason} from './oclif_errors.js'
 import type {Options} from './tokenize.js'
 
-/**
- * The character that is put before the values of a flag if oclif would take one of them, such as `-secret`, for another
- * flag.
- */
+/** This is put before a value such as `-secret`, which oclif would take for another flag. */
 const escapePrefix = '\0'
 
 /**
- * The flag definitions that are withheld from oclif's parser unless the command line uses them, to speed up each line of a
- * batch. These are the global flags, which have no defaults or constraints that oclif would apply in their absence.
+ * These flags are withheld from oclif's parser unless they are used, to speed up each line of a batch. They have no
+ * defaults or constraints that oclif would apply in their absence.
  */
 const omissibleFlags: ReadonlySet<object> = new Set(Object.values(globalFlags))
 
-/**
- * The most positional arguments to pass to oclif's parser, whose run time is quadratic in their number. Beyond this
- * limit, `toArgInput` parses the values of a variadic argument itself.
- */
+/** The most positional arguments to pass to oclif's parser, whose run time is quadratic in their number. */
 const maxParsedArgs = 100
 
-/**
- * Returns the input for oclif's parser: `argv` in the form `--name value … -- args`, and the argument and flag definitions
- * with which to parse that `argv`.
- */
+/** Returns the input for oclif's parser: `argv` in the form `--name value … -- args`, and its definitions. */
 export function toParserInput(
   {args, options}: Pick<Invocation, 'args' | 'options'>,
   definitions: CommandDefinition,
@@ -54,10 +45,7 @@ function toFlagInput(options: Options, definitions: FlagInput): {argv: string[];
   return {argv, flags}
 }
 
-/**
- * Removes the `escapePrefix` that has kept oclif from taking a value for a flag. The prefix may be absent: if oclif splits a
- * value at a `delimiter`, only the first part has it.
- */
+/** The prefix may be absent: if oclif splits a value at a `delimiter`, only the first part has it. */
 const removeEscapePrefix = (text: string) => (text.startsWith(escapePrefix) ? text.slice(escapePrefix.length) : text)
 
 function toArgInput(values: readonly string[], definitions: ArgInput): {argv: readonly string[]; args: ArgInput} {
@@ -98,10 +86,7 @@ export function withAbsentBooleans(values: object, definitions: FlagInput): Reco
   return Object.assign(absent, values)
 }
 
-/**
- * Parses only the global flags, such as --url and --profile, for callers that need the connection settings without a command
- * object, such as tab completion.
- */
+/** Parses only the global flags, for callers that have no command object. */
 export async function parseGlobalFlags(options: Options): Promise<Record<string, unknown>> {
   const {argv, flags} = toParserInput({args: [], options}, {args: {}, flags: globalFlags})
   return (await parse(argv, {flags})).flags

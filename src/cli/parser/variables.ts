@@ -36,9 +36,8 @@ export const isDryRunByVariable = (Class: CommandClass, options: Options, env: N
 export const dryRunNote = 'Note: this is a dry run, because RMQCTL_DRY_RUN is set.'
 
 /**
- * Prints `Dry run: nothing was changed.` for a command that writes, or that exists only in rmqctl. A dry run still
- * prints the command's banner, such as `Adding user …`, which alone would suggest a real change. In compatibility mode
- * the notice is omitted, as in rabbitmqctl.
+ * A dry run still prints the banner, such as `Adding user …`, which alone would suggest a real change. In compatibility
+ * mode this notice is omitted, as in rabbitmqctl.
  */
 export function reportDryRun(io: Io, {tool, command: {Class, entry}}: CommandInvocation): void {
   const isReported = Class.effect === 'write' || Class.writesFile || entry.isExtension
@@ -48,16 +47,12 @@ export function reportDryRun(io: Io, {tool, command: {Class, entry}}: CommandInv
 /** The commands with which users look for a mistake in their settings. */
 const diagnosticCommands = ['config:show', 'config:check', 'doctor']
 
-/**
- * Matches the `RMQCTL_…` variables that completion, oclif and the tests use internally, so that
- * `reportIgnoredVariables` does not warn of them.
- */
+/** Matches the variables that completion, oclif and the tests use internally. */
 const internalVariablePattern = /^RMQCTL_(TAB_|TEST_|BINPATH$|REDIRECTED$)/
 
 /**
- * Warns of `RMQCTL_…` variables that have no effect, without printing their values. Scripts may define their own, such as
- * RMQCTL_VERSION, so an unknown name is reported only if it resembles a supported variable that is unset. The
- * `diagnosticCommands` report every unknown name.
+ * Warns of `RMQCTL_…` variables that have no effect, without printing their values. Scripts may define their own, so
+ * most commands report an unknown name only if it resembles a supported variable that is unset.
  */
 export function reportIgnoredVariables({io, env}: Context, commandId: string): void {
   const optionOnly = [...flagsWithoutVariable, 'allow-data-loss', 'node', 'aliases-file'].map(toVariableName)

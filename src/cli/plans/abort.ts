@@ -21,18 +21,14 @@ import type {ConnectedCommand} from '../connection/connected_command.js'
 
 interface AbortOptions {
   selection: RunSelection
-  /**
-   * The virtual host to search for temporary queues of an interrupted replacement. This lets --abort roll back a
-   * replacement even if its progress record (journal) was deleted.
-   */
+  /** The virtual host to search for temporary queues, in case their journal was deleted. */
   vhost: string | undefined
   flags: {'dry-run': boolean; 'trust-journal': string[] | undefined}
 }
 
 /**
- * Implements --abort: rolls back the interrupted replacements of queues and exchanges that the command line selects,
- * and prints where their messages are. A dry run only prints the steps. If one replacement is refused, the others are
- * still rolled back. The exit code is then 3 instead of 2 or 75, provided that something was rolled back.
+ * Rolls back the selected replacements, and prints where their messages are. If one is refused, the others are still
+ * rolled back. The exit code is then 3 instead of 2 or 75, provided that something was rolled back.
  *
  * @throws ToolError (2) if a replacement needs --trust-journal, (3) if an object could not be rolled back, (75) if
  *   another rmqctl is still working on a replacement, (77) without the policymaker tag
@@ -61,10 +57,6 @@ export async function abortAndReport(command: ConnectedCommand, options: AbortOp
     )
 }
 
-/**
- * Prints the result of --abort: the state of each queue or exchange, which queues hold its messages, and the users that the
- * interrupted replacement had blocked and that are now unblocked.
- */
 async function printOutcome(
   {client, printer}: ConnectedCommand,
   items: readonly AbortedItem[],
@@ -107,7 +99,6 @@ async function selectRuns({client, io}: ConnectedCommand, {selection, vhost, fla
   return {runs, refusals}
 }
 
-/** Prints which interrupted replacement would be aborted, and then one line for each change that its rollback makes. */
 function printSteps(io: Io, heading: string, run: UnfinishedRun): void {
   const {defaultType} = run.journal
   const steps = listRecoverySteps(run)
@@ -124,10 +115,6 @@ const resultTexts = {
   unfinished: 'is unfinished',
 }
 
-/**
- * Describes a queue or exchange after --abort, such as
- * `queue 'orders' in vhost '/' is in its original state: 200 messages in 'orders'`.
- */
 function formatItem({kind, vhost, name, result, error, queues}: AbortedItem): string[] {
   const locations = queues.map((queue) => `${describeMessages(queue.messages)} in ${quoteName(queue.name)}`).join(', ')
   const line = `${kind} ${quoteName(name)} in vhost ${quoteName(vhost)} ${resultTexts[result]}${locations && `: ${locations}`}`

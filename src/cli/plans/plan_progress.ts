@@ -6,21 +6,15 @@ import {describeItem} from '../../operations/definitions/load/naming.js'
 import type {Outcomes} from '../../operations/definitions/plan/outcomes.js'
 import type {Change} from '../../operations/definitions/plan/plan.js'
 
-/** How long to observe a plan's replacements of queues and exchanges before estimating the time left from their rate. */
+/** How long to observe replacements before estimating the time left from their rate. */
 const minSampleMs = 3000
 
 /** Describes how far a plan has been applied, for the progress line. */
 export class PlanProgress {
-  /**
-   * The baseline for estimating the time left: when the plan was first seen replacing an object, such as a queue, and how
-   * many of its replacements were done by then.
-   */
+  /** When a replacement was first seen, and how many were done by then. */
   #start: {time: number; doneCount: number} | undefined
 
-  /**
-   * Returns the progress line, such as `3 of 7 changes done, about 20 seconds left, now queue "orders"`; empty without
-   * changes.
-   */
+  /** Returns a line such as `3 of 7 changes done, about 20 seconds left, now queue "orders"`; '' without changes. */
   describe(changes: readonly Change[], outcomes: Outcomes): string {
     if (changes.length === 0) return ''
     const doneCount = changes.filter((change) => !outcomes.isPending(change)).length
@@ -36,10 +30,7 @@ export class PlanProgress {
     return parts.join(', ')
   }
 
-  /**
-   * Estimates the time left from the rate at which objects have been replaced (deleted and redeclared) so far. The plan's
-   * other changes are ignored, since they are much faster.
-   */
+  /** Only replacements count, since the other changes are much faster. */
   #estimateRemainingMs(replacements: readonly Change[], {shares, isPending}: Outcomes): number | undefined {
     if (shares.size === 0) return undefined
     const doneCount = replacements.reduce((sum, change) => sum + (isPending(change) ? (shares.get(change) ?? 0) : 1), 0)

@@ -40,7 +40,6 @@ import {assertWritableFile, readDefinitionsText, writeDefinitionsText} from '../
 import {trustJournalFlag} from '../flags/trust_journal.js'
 import {PlanProgress} from './plan_progress.js'
 
-/** The flags of the commands that compute and apply a set of changes to definitions (a plan), such as `apply`. */
 export const planFlags = {
   'dry-run': Flags.boolean({summary: 'Print the plan and change nothing'}),
   disconnect: Flags.boolean({
@@ -54,11 +53,7 @@ export const planFlags = {
   }),
 }
 
-/**
- * Returns --abort and --trust-journal, for the commands that replace queues.
- *
- * @param planOnlyFlags the command's other flags that cannot be combined with --abort
- */
+/** Returns --abort and --trust-journal. `planOnlyFlags` are the command's other flags that exclude --abort. */
 export const recoveryFlags = (...planOnlyFlags: string[]) => ({
   ...trustJournalFlag,
   abort: Flags.boolean({
@@ -73,16 +68,11 @@ export const planExits = {
   partial: 'Only some changes were applied, or a network partition may discard them',
 }
 
-/**
- * The flags that `PlanRunner` reads: those that allow destructive changes, such as --allow-data-loss; --undo-file, where the
- * old definitions are saved; and --expect, a saved plan that the new plan must equal.
- */
 export type PlanFlags = DataLossFlags &
   Partial<Record<RequiredFlag, boolean>> &
   Partial<Record<'undo-file' | 'expect', string | undefined>>
 
 interface PlanSteps {
-  /** Compares the desired state with the broker. */
   compare(options: AnalysisOptions): Promise<Comparison>
   /** Returns the command's flags. `trust-journal` is absent if the command lacks that option. */
   getFlags(): PlanFlags & {'trust-journal'?: readonly string[] | undefined}
@@ -93,18 +83,12 @@ function formatOutageAdvice({plan: {changes, risks}}: Comparison): string | unde
   return outage && `${outage}, so its message count is unknown: if you can, start or restart the node first.`
 }
 
-/** Returns the remedy for a plan's first risk of message loss, as a sentence. The printed plan describes the risk itself. */
 function formatRiskAdvice([risk]: readonly Risk[]): string | undefined {
   const remedy = risk && (risk.remedy ?? riskRemedies[risk.cause])
   return remedy && escapeLineForTerminal(`To avoid the risk to ${risk.kind} '${risk.name}', ${remedy}.`)
 }
 
-/**
- * Checks that the path of --undo-file is writable and does not exist yet. An existing file may be the only way to roll back
- * an earlier command.
- *
- * @throws ToolError (65)
- */
+/** An existing file may be the only way to roll back an earlier command. */
 function assertNewUndoFile(file: string): void {
   if (existsSync(file))
     throw new NothingChanged(
@@ -115,10 +99,8 @@ function assertNewUndoFile(file: string): void {
 }
 
 /**
- * Computes, prints and applies the changes to definitions (the plan) of commands such as `apply` and `update_policy`.
- * Nothing is applied if any change needs a flag that is missing, such as --allow-data-loss. If an earlier command was
- * interrupted while replacing one of the plan's objects, that replacement is finished first. After Ctrl-C, the applied
- * changes are reported.
+ * Computes, prints and applies a plan. Nothing is applied if any change needs a flag that is missing. An interrupted
+ * replacement of one of the plan's objects is finished first. After Ctrl-C, the applied changes are reported.
  */
 export class PlanRunner {
   #comparison: Comparison | undefined
@@ -134,16 +116,11 @@ export class PlanRunner {
     this.#steps = steps
   }
 
-  /** The progress line, such as `3 of 7 changes done, now queue "orders"`. */
   get progress(): string {
     return this.#progress.describe(this.#comparison?.plan.changes ?? [], this.#outcomes)
   }
 
-  /**
-   * Prints the plan for --dry-run, and changes nothing.
-   *
-   * @throws ToolError if `apply` would refuse the plan, for example because a flag or a permission is missing
-   */
+  /** Prints the plan for --dry-run. @throws ToolError if `apply` would refuse it */
   async preview(): Promise<void> {
     const reviewed = await this.#readReviewedPlan()
     const comparison = await this.plan()
@@ -153,10 +130,9 @@ export class PlanRunner {
   }
 
   /**
-   * Prints the plan, without requiring flags such as --allow-data-loss that applying it would need.
+   * Prints the plan, without requiring the flags that applying it would need.
    *
-   * @throws ToolError if `predictFailure` finds that applying the plan would fail on this broker, or if an interrupted
-   *   replacement needs --trust-journal
+   * @throws ToolError if the plan would fail on this broker, or if an interrupted replacement needs --trust-journal
    */
   async show(comparison: Comparison): Promise<void> {
     const failure = await predictFailure(this.#command.client, comparison.plan, this.#command.io.redactor)
@@ -167,10 +143,7 @@ export class PlanRunner {
     if (advice) this.#command.io.warn(`Note: ${advice}`)
   }
 
-  /**
-   * Computes the plan without applying it, and prints its notes to stderr. Notes from earlier calls are not
-   * repeated.
-   */
+  /** Computes the plan, and prints its notes to stderr, without repeating those of earlier calls. */
   async plan(options: AnalysisOptions = {}): Promise<Comparison> {
     this.#comparison = await this.#steps.compare({...options, idlePeriods: this.#idlePeriods})
     const {notes, plan} = this.#comparison
@@ -185,8 +158,7 @@ export class PlanRunner {
   }
 
   /**
-   * Computes the plan that `apply` will carry out. Planning normally waits for current message counts, to rule out
-   * risks of message loss. With --allow-data-loss, all risks are accepted, so it does not wait. The exception is
+   * With --allow-data-loss, planning need not wait for current message counts to rule out risks. The exception is
    * --expect, which compares the exact risks with those of a saved plan.
    */
   #planToApply(): Promise<Comparison> {
@@ -194,12 +166,7 @@ export class PlanRunner {
     return this.plan({acceptsAllRisks: flags['allow-data-loss'] === true && flags.expect === undefined})
   }
 
-  /**
-   * Computes the plan to apply. If another rmqctl has begun to replace any of the plan's objects, this waits until that
-   * rmqctl's lease (its expiring lock on the broker) has ended, and plans again.
-   *
-   * @throws ToolError (75) if the other rmqctl keeps its lease
-   */
+  /** If another rmqctl is replacing any of the plan's objects, this waits for its lease to end, and plans again. */
   async #planAfterOtherRuns(): Promise<Comparison> {
     const comparison = await this.#planToApply()
     const {recoveries} = comparison.plan
@@ -208,12 +175,7 @@ export class PlanRunner {
     return recoveries.length > 0 ? this.#planToApply() : comparison
   }
 
-  /**
-   * Computes, checks, applies and prints the plan.
-   *
-   * @throws ToolError (2) if the plan needs a missing flag or differs from that of --expect, (3) if only some changes
-   *   were made
-   */
+  /** @throws ToolError (2) if the plan lacks a flag or differs from --expect, (3) if only some changes were made */
   async apply(): Promise<void> {
     const {client, connection, io, context} = this.#command
     const reviewed = await this.#readReviewedPlan()
@@ -279,21 +241,15 @@ export class PlanRunner {
     })
   }
 
-  /**
-   * Lists the plan's risks of message loss that neither --allow-data-loss nor --allow-data-loss-for accepts, with any
-   * secrets in object names redacted.
-   */
+  /** Lists the risks that the flags do not accept, with secrets in object names redacted. */
   #listRefusedRisks(plan: Plan): Risk[] {
     const isAccepted = resolveConsent(this.#steps.getFlags(), plan.risks)
     return redactRisks({...plan, risks: plan.risks.filter((risk) => !isAccepted(risk))})
   }
 
   /**
-   * Finishes the replacements of queues and exchanges that an interrupted command has left half done (`plan.recoveries`). It
-   * then computes a new plan, because `initial` was computed while messages and bindings were still in temporary queues.
-   *
-   * @throws ToolError if a replacement cannot be finished, or if the new plan needs a missing flag such as
-   *   --allow-data-loss. The command exits with 3 if it has already made changes.
+   * Finishes the interrupted replacements. It then plans again, because `initial` was computed while messages and
+   * bindings were still in temporary queues.
    */
   async #recover({plan: initial}: Comparison): Promise<Comparison> {
     const {client, io} = this.#command
@@ -320,21 +276,11 @@ export class PlanRunner {
     if (problem) throw new NothingChanged(problem)
   }
 
-  /**
-   * Reads the file of --expect, if given: a plan that the user has saved and reviewed, and that the new plan must equal.
-   *
-   * @throws ToolError (65)
-   */
   async #readReviewedPlan(): Promise<JsonObject | undefined> {
     const {expect} = this.#steps.getFlags()
     return expect === undefined ? undefined : parseReviewedPlan(await readDefinitionsText(this.#command.io, expect))
   }
 
-  /**
-   * Checks that the plan equals `reviewed`, the saved plan that --expect names, and that --undo-file can be created.
-   *
-   * @throws ToolError (2) if the plans differ, (65) if the undo file exists or cannot be written
-   */
   #assertFilesFit(comparison: Comparison, reviewed: JsonObject | undefined): void {
     if (reviewed) assertExpectedPlan(reviewed, comparison)
     const file = this.#steps.getFlags()['undo-file']
@@ -351,12 +297,7 @@ export class PlanRunner {
     await writeDefinitionsText(this.#command.context, file, text)
   }
 
-  /**
-   * Prints and refuses a plan if it has a change that rmqctl cannot make, needs a missing flag such as --allow-data-loss, or
-   * would resume an interrupted replacement whose record on the broker must first be confirmed with --trust-journal.
-   *
-   * @throws ToolError (2), or the error of `preflightPlan` (69, 77) if the refused plan also fails that check
-   */
+  /** Prints and refuses a plan that has a blocker, lacks a flag, or would resume an untrusted journal. */
   async #assertAllowed(comparison: Comparison): Promise<void> {
     const refusal = this.#findRefusal(comparison)
     if (!refusal && !this.#findTrustProblem(comparison)) return
@@ -369,10 +310,6 @@ export class PlanRunner {
     throw refusal
   }
 
-  /**
-   * Returns the error that refuses a plan if rmqctl cannot make one of its changes (`Change.blocker`), or if a required flag
-   * such as --allow-data-loss is missing.
-   */
   #findRefusal(comparison: Comparison): NothingChanged | undefined {
     const missingFlags = this.#listMissingFlags(comparison).map((name) => `--${name}`)
     const blocker = comparison.plan.changes.find((change) => change.blocker !== undefined)?.blocker

@@ -9,11 +9,7 @@ import type {CommandSettings} from './session.js'
 /** The JSON body of a rabbitmqadmin request: the command's `name=value` arguments, plus the defaults of the omitted ones. */
 export type AdminRequestBody = Record<string, Json>
 
-/**
- * Parses arguments such as `name=orders durable=true`.
- *
- * @throws AdminUsageError
- */
+/** Parses arguments such as `name=orders durable=true`. @throws AdminUsageError */
 export async function parseArgs(
   args: readonly string[],
   syntax: CommandSyntax,
@@ -46,10 +42,7 @@ function assertMandatoryArgs(body: AdminRequestBody, {mandatory}: CommandSyntax)
   }
 }
 
-/**
- * Redacts a malformed argument for an error. An argument without an equals sign may be a password, as in `password=
- * hunter2` or `password hunter2`.
- */
+/** An argument without an equals sign may be a password, as in `password= hunter2` or `password hunter2`. */
 const redactArg = (arg: string, previous = '') => redactSecrets(arg, previous.replace(/=.*$/s, ''))
 
 async function parseJson(text: string): Promise<Json> {
@@ -66,11 +59,7 @@ class InvalidJsonError extends AdminUsageError {
   }
 }
 
-/**
- * Replaces the placeholders of a path template with encoded values from the body.
- *
- * @throws InvalidName if a value is missing or cannot be a path segment
- */
+/** Fills a path template from the body. @throws InvalidName if a value is missing or cannot be a path segment */
 export function expandPathTemplate(template: string, body: AdminRequestBody): string {
   const type = body.destination_type
   const values: AdminRequestBody = {...body, ...(typeof type === 'string' && {destination_letter: type.slice(0, 1)})}

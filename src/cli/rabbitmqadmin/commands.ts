@@ -68,10 +68,7 @@ async function printObjects(
 const columnsWithTotals =
   /^(name|vhost|node|type|state|durable|auto_delete|exclusive|arguments|policy|messages(_ready|_unacknowledged)?)$/
 
-/**
- * Returns the query parameters that speed up a list of queues by skipping statistics. It returns none if a column or the
- * sort order needs statistics, or if a node is out of service, since the broker would then omit that node's queues.
- */
+/** Skipping statistics speeds up a list of queues, but the broker then omits those of a node that is out of service. */
 const getTotalsOnlyQuery = async (client: HttpClient, columns: readonly string[], sort = 'name') =>
   columns.length > 0 &&
   [...columns, sort].every((column) => columnsWithTotals.test(column)) &&
@@ -118,10 +115,7 @@ function declareBinding(client: HttpClient, path: string, body: AdminRequestBody
   return warnIfInterrupted(client, binding, (outcomeIfLost) => client.post(path, body, {outcomeIfLost}))
 }
 
-/**
- * Creates a virtual host, or updates only the given fields. A PUT to an existing virtual host would erase its description
- * and tags.
- */
+/** A PUT to an existing virtual host would erase its description and tags. */
 async function declareVhost(client: HttpClient, path: string, body: AdminRequestBody): Promise<void> {
   const {name, tracing, default_queue_type: type} = body
   if (!(await vhosts.exists(client, String(name)))) {

@@ -2,7 +2,6 @@ import {adminFlags} from './flags.js'
 import {formatNames} from './formats.js'
 import {changesByVerb, listingsByVerb} from './resources.js'
 
-/** Generates the bash completion script for rabbitmqadmin. */
 export function generateCompletionScript(commands: readonly string[]): string {
   const nouns = {...listingsByVerb, ...changesByVerb}
   const staticCompletions = [

@@ -6,11 +6,10 @@ import {AdminCommandError, AdminUsageError, throwFileError} from './errors.js'
 import {type AdminSettingKey, type AdminSettingValues, adminFlags} from './flags.js'
 
 export interface AdminConfiguration {
-  /** The configuration file, if there is one. */
   file: string | undefined
   /** The section of rabbitmqadmin's configuration file that --node selects. It is not the name of a RabbitMQ node. */
   node: string
-  /** The settings in the section of rabbitmqadmin's configuration file that --node selects, before flags override them. */
+  /** The settings in that section, before flags override them. */
   fileValues: AdminSettingValues
   /** The effective values: flags take precedence over the file. */
   values: AdminSettingValues
@@ -53,7 +52,6 @@ function loadSection(file: string, node: string): AdminSettingValues {
   return Object.fromEntries(section)
 }
 
-/** Reads a section of the configuration file. Returns `undefined` if the file has no such section. */
 function readIniSection(file: string, node: string): ReadonlyMap<string, string> | undefined {
   try {
     const ini = parseIni(readTextFileSync(file))

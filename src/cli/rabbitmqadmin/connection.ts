@@ -12,10 +12,7 @@ import type {AdminSettingValues} from './flags.js'
 
 export interface AdminConnection {
   client: HttpClient
-  /**
-   * The virtual host from RMQCTL_VHOST or an rmqctl profile. It is set only if the broker's URL also comes from
-   * rmqctl's settings. A profile's `/` counts as not set.
-   */
+  /** The virtual host from rmqctl's settings, if the URL also comes from them. A profile's `/` counts as not set. */
   vhost: string | undefined
   /** The value of --request-timeout, in seconds. */
   requestTimeout: number
@@ -46,8 +43,8 @@ export async function openConnection(configuration: AdminConfiguration, context:
 }
 
 /**
- * Whether rabbitmqadmin's flags or configuration file select a broker. A file with a username or password but no
- * address counts as selecting localhost, so that its credentials are never sent to the URL in rmqctl's settings.
+ * A file with a username or password but no address counts as selecting localhost, so that its credentials are never
+ * sent to the URL in rmqctl's settings.
  */
 function specifiesBroker({fileValues, values}: AdminConfiguration): boolean {
   const hasAddress = (['hostname', 'port', 'base_uri', 'path_prefix', 'ssl'] as const).some((key) => key in values)
@@ -60,7 +57,6 @@ function parseTimeout({request_timeout: text = '120'}: AdminSettingValues): numb
   throw new AdminCommandError(`The request timeout must be an integer number of seconds above 0, not ${text}.`)
 }
 
-/** Converts rabbitmqadmin's settings, from its flags and its configuration file, to rmqctl's connection options. */
 function toConnectionOptions(io: Io, {file = '', node, values}: AdminConfiguration) {
   if (!/\d/.test(values.port ?? '0')) throw new AdminCommandError(`The port must be a number, not '${values.port}'.`)
   const section = new Map(Object.entries({username: 'guest', password: 'guest', ...values}))
@@ -81,10 +77,7 @@ function stripUriPath(io: Io, uri: string): string {
   return address
 }
 
-/**
- * Resolves the connection from rmqctl's variables and profiles, overridden by the credentials and TLS flags given to
- * rabbitmqadmin. Returns `undefined` if no variable or profile sets `url`, `kubernetes` or `ssh`.
- */
+/** Returns `undefined` if no variable or profile of rmqctl sets `url`, `kubernetes` or `ssh`. */
 async function resolveRmqctlSettings(
   {url: _, username: __, password: ___, ...tls}: ConnectionFlags,
   {username, password}: AdminSettingValues,
@@ -106,10 +99,7 @@ const inheritedVariables = [
   'NODE_EXTRA_CA_CERTS',
 ]
 
-/**
- * Resolves the connection settings from `flags` and `inheritedVariables` alone. rmqctl's profiles, its other variables and
- * the proxy variables are ignored, as they are by the original rabbitmqadmin v1.
- */
+/** Ignores rmqctl's profiles, its other variables and the proxy variables, as the original rabbitmqadmin v1 does. */
 function resolveIsolatedSettings(flags: ConnectionFlags, context: Context): Promise<Settings> {
   const env = Object.fromEntries(inheritedVariables.map((name) => [name, context.env[name]]))
   return resolveSettings(flags, {...context, env: {...env, RMQCTL_CONFIG: devNull}})

@@ -42,12 +42,7 @@ export const throwFileError =
     throw new AdminCommandError(`The file ${file} cannot be ${action} (${code}).`)
   }
 
-/**
- * Converts a `ToolError` to an `AdminCommandError` with the message of rabbitmqadmin v1. Other errors are returned
- * unchanged.
- *
- * @param requestPath the path of the request, with its query
- */
+/** Gives a `ToolError` the message of rabbitmqadmin v1. `requestPath` includes the query. */
 export function translateError(error: unknown, requestPath: string, requestTimeout: number): unknown {
   if (!(error instanceof ToolError)) return error
   if (error instanceof UnknownOutcome) {

@@ -86,11 +86,6 @@ export function parseAdminCommandLine(argv: readonly string[]): AdminCommandLine
   const values: AdminSettingValues = {}
   const args: string[] = []
   const remaining = [...argv]
-  /**
-   * Stores the value of a flag, taking it from the next argument if necessary.
-   *
-   * @param inlineValue the value, if it is part of the same token
-   */
   const setFlag = ([key, {value, constValue}]: FlagEntry, name: string, inlineValue?: string) => {
     const text = value === undefined ? constValue : (inlineValue ?? remaining.shift())
     if (text === undefined) throw new AdminFlagError(`${name} option requires 1 argument`)

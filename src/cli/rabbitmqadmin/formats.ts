@@ -114,10 +114,7 @@ const tableFormatters: Readonly<Record<string, TableFormatter>> = {
 
 export const formatNames = ['raw_json', 'pretty_json', ...Object.keys(tableFormatters)]
 
-/**
- * Checks the value of --format. Call it before sending a request, so that no message is removed from a queue and then
- * cannot be printed.
- */
+/** Call this before sending a request, so that no message is removed from a queue and then cannot be printed. */
 export function validateFormat(format: string): string {
   if (formatNames.includes(format)) return format
   throw new AdminUsageError(`Format ${format} not recognised`)

@@ -14,11 +14,7 @@ import {AdminSession} from './session.js'
 /** The RabbitMQ version whose rabbitmqadmin is emulated. */
 const version = '4.0.5'
 
-/**
- * Runs a command line of rabbitmqadmin v1.
- *
- * @returns the exit code
- */
+/** Runs a command line of rabbitmqadmin v1, and returns the exit code. */
 export async function runRabbitmqadmin(context: Context, argv: readonly string[]): Promise<number> {
   try {
     await run(context, argv)

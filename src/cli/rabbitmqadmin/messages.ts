@@ -81,11 +81,7 @@ export async function getMessages(session: AdminSession, args: readonly string[]
   if (droppedLines) throw new AdminCommandError(`Not all messages have returned to '${queue}'.`)
 }
 
-/**
- * Gets and requeues messages. A requeue counts towards a quorum queue's delivery limit, so a temporary policy raises the
- * limit meanwhile. If the policy cannot be set, for example for lack of permission, the messages are fetched anyway, as in
- * rabbitmqadmin v1.
- */
+/** If the policy that raises the delivery limit cannot be set, this peeks anyway, as rabbitmqadmin v1 does. */
 async function peekRegardless(client: HttpClient, context: Context, queueRef: ResourceRef, request: FetchMessages) {
   let plan = plainPeek
   let isSent = false
@@ -112,11 +108,8 @@ const withQueue = (messages: readonly JsonObject[], queue: string) =>
 type FetchMessages = () => Promise<JsonObject[]>
 
 /**
- * Removes messages from a queue and prints them. If printing fails or is interrupted, they are saved to a recovery
- * file.
- *
- * Unlike `get_messages`, this does not peek at messages before removing them. It reads and removes them in one request,
- * so that two scripts that share a queue never get the same message.
+ * Saves the removed messages to a recovery file if printing fails or is interrupted. Unlike `get_messages`, this reads
+ * and removes them in one request, so that two scripts that share a queue never get the same message.
  */
 async function withRecoveryFile(
   context: Context,
@@ -155,10 +148,7 @@ async function saveRemovedMessages(io: Io, queue: string, removalRequest?: Promi
   io.alert(`The output may be missing ${pluralize(count, 'message')} removed from '${queue}'. ${recoveryNote}`)
 }
 
-/**
- * Fetches a message and writes its payload to a file. The file is opened first, so that an unwritable path fails before the
- * message leaves its queue. After a failure, the file is deleted if this call has created it and it is still empty.
- */
+/** The file is opened first, so that an unwritable path fails before the message leaves its queue. */
 async function writePayload(path: string, fetchMessages: FetchMessages): Promise<JsonObject[]> {
   const throwWriteError = throwFileError(path, 'written')
   const newFile = await open(path, 'ax').catch(() => undefined)

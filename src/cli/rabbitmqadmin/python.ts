@@ -28,11 +28,7 @@ export const dumpsPretty = (value: Json): string => serialize(value, JSON.string
 const escapeNonAscii = (text: string) =>
   text.replace(/[^ -~]/g, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)
 
-/**
- * Serialises a JSON value with the separators and the float format of Python.
- *
- * @param newline a newline followed by the current indentation. If empty, the output is on one line.
- */
+/** @param newline a newline followed by the current indentation; empty for output on one line */
 function serialize(value: Json, quote: (text: string) => string, newline = ''): string {
   if (typeof value === 'string') return quote(value)
   if (value instanceof Float) return formatFloat(value.value)

@@ -6,7 +6,6 @@ export interface CommandSyntax {
   mandatory: ReadonlyArray<string | readonly string[]>
   /** Optional arguments, with their defaults. */
   optional?: Readonly<Record<string, Json | undefined>>
-  /** Arguments whose values are JSON. */
   json?: readonly string[]
   /** The path template of the request, below `/api`. */
   path: string
@@ -91,7 +90,6 @@ export const getSyntax: CommandSyntax = {
   path: '/queues/{vhost}/{queue}/get',
 }
 
-/** A resource that can be listed or shown. */
 export interface ListingSpec {
   /** Whether --vhost limits the list to one virtual host, as for queues. Otherwise the flag is ignored, as for users. */
   isVhostScoped?: boolean

@@ -5,20 +5,17 @@ import {type AdminConfiguration, isEnabled} from './configuration.js'
 import {openConnection} from './connection.js'
 import {AdminCommandError, translateError} from './errors.js'
 
-/** The rabbitmqadmin settings that control what a command does and prints, such as --vhost and --format, not how it connects. */
+/** The settings that control what a command does and prints, not how it connects. */
 export interface CommandSettings {
   format: string
   /** The virtual host that a flag or a setting specifies. If it is `undefined`, lists cover all virtual hosts. */
   vhost: string | undefined
-  /**
-   * The virtual host in which commands such as `declare` and `delete` act if `vhost` is `undefined`: the setting
-   * `declare_vhost`, or `/`.
-   */
+  /** The virtual host of commands such as `declare` if `vhost` is `undefined`. */
   declareVhost: string
   sort: string | undefined
   isSortReversed: boolean
   depth: number
-  /** Whether --depth or the configuration file sets `depth`. A list then defaults to all columns instead of its usual ones. */
+  /** Whether `depth` is set. A list then defaults to all columns instead of its usual ones. */
   hasDepth: boolean
   isVerbose: boolean
   /** The value of --request-timeout, in seconds. */
@@ -60,16 +57,11 @@ export class AdminSession {
     return new URL(this.client.url).hostname
   }
 
-  /** Prints a status message, unless `--quiet` is set. */
   log(message: string): void {
     if (this.settings.isVerbose) this.context.io.logVerbatim(message)
   }
 
-  /**
-   * Sends requests, and converts a failure to the error message of rabbitmqadmin.
-   *
-   * @param apiPath the path and query below `/api`, by which rabbitmqadmin names the object in errors
-   */
+  /** Sends requests, and gives a failure rabbitmqadmin's message, which names `apiPath` (below `/api`, with query). */
   async send<T>(apiPath: string, sendRequests: (client: HttpClient) => Promise<T>): Promise<T> {
     const {changes} = this.client
     let removeHook = () => {}

@@ -12,7 +12,7 @@ import type {Selection} from '../views/conditions.js'
 import type {RemovalTargets} from './revalidate_removal.js'
 import {type RemovalOutcome, removeWithRevalidation, type SelectionSnapshot} from './revalidate_removal.js'
 
-/** The words for the output of a bulk removal, such as `{one: 'queue', many: 'queues', verb: 'delete', done: 'deleted'}`. */
+/** The words for the output, such as `{one: 'queue', many: 'queues', verb: 'delete', done: 'deleted'}`. */
 export interface RemovalWording {
   one: string
   many: string
@@ -46,11 +46,7 @@ export class BulkRemoval<R> {
     Object.assign(printer.listOptions, {columns, keyFields: [this.#nameColumn], hasExplicitColumns: true})
   }
 
-  /**
-   * Prints the objects that --match and --where select, without removing them.
-   *
-   * @throws ToolError (2) if removing them would need a flag besides --yes, such as --allow-data-loss
-   */
+  /** Prints the selected objects. @throws ToolError (2) if removing them would need a flag besides --yes */
   async list(): Promise<void> {
     const snapshot = await this.#takeSnapshot(this.#options.defaultColumns)
     await this.#printMatches(snapshot)
@@ -64,11 +60,9 @@ export class BulkRemoval<R> {
   }
 
   /**
-   * Removes the objects that --match and --where select, and prints the outcome for each.
+   * Removes the selected objects, and prints the outcome for each. `isAllowed` is the user's confirmation.
    *
-   * @param isAllowed whether the user has confirmed the removal
-   * @throws ToolError (2) before any removal if objects are selected and `isAllowed` is false, or if a flag such as
-   *   --allow-data-loss is needed but missing
+   * @throws ToolError (2) before any removal if it is not confirmed, or if a flag such as --allow-data-loss is missing
    */
   async remove(isAllowed: boolean): Promise<void> {
     const {client, targets, wording} = this.#options
@@ -162,7 +156,6 @@ export class BulkRemoval<R> {
     await this.#print([...lines, ...formatExclusionNote(protectedCount)], rows)
   }
 
-  /** Prints a result, given both as `lines` for the default text output and as `rows` for formatters such as JSON and CSV. */
   #print(lines: string[], rows: Row[]): Promise<void> {
     return this.#options.printer.printResult({lines, object: rows.map((row) => new TermMap(row)), rows})
   }
@@ -171,10 +164,6 @@ export class BulkRemoval<R> {
 const formatExclusionNote = (count: number) =>
   count > 0 ? [`Excluded: ${formatCount(count)} protected (built-in, exclusive, or used by rmqctl or your login).`] : []
 
-/**
- * Creates the error for a bulk removal with failures. If every removal has failed with the same exit code, the error has
- * that code. Otherwise it has 3 (partial failure).
- */
 function createFailureError(failed: readonly RemovalOutcome[], total: number, {one, many, done}: RemovalWording) {
   const [exit, ...others] = new Set(failed.map(({error}) => error?.exit))
   const [reason, ...otherReasons] = new Set(failed.map((outcome) => outcome.reason))

@@ -5,11 +5,9 @@ import type {HttpClient} from '../../client/http/client.js'
 import {BrokerError, NoSuchObject} from '../../lib/errors.js'
 
 /**
- * Checks, for --if-exists, that a deletion has failed because the object does not exist. Only `NoSuchObject` and the
- * `…NotFound` errors prove that, not a plain HTTP 404. The broker also reports objects as missing in a virtual host that the
- * user cannot access, so that case is ruled out too.
+ * Checks, for --if-exists, that a deletion has failed because the object does not exist. A plain HTTP 404 does not
+ * prove that, and the broker also reports objects as missing in a virtual host that the user cannot access.
  *
- * @param vhost the virtual host of the object, if it has one
  * @returns a clause that says what does not exist
  * @throws `error` itself if it has another cause; ToolError (77) if the user may lack access to the virtual host
  */

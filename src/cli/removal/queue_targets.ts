@@ -26,26 +26,17 @@ type Queue = queues.Queue
 
 const countColumns = /^(?:message(?:s|_bytes)|consumers)/
 
-/**
- * After a queue was not found, tells a user at a terminal which queue they may have meant. rabbitmqctl's error has no such
- * hint.
- */
+/** Tells a user at a terminal which queue they may have meant. rabbitmqctl's error has no such hint. */
 export async function suggestQueue(client: HttpClient, io: Io, vhost: string, name: string): Promise<void> {
   const error =
     io.stderr.isTTY && (await queues.notFoundErrorWithHint(client, vhost, name).catch(ignoreError(ToolError)))
   if (error) io.warn(`Note: ${error.message}`)
 }
 
-/**
- * Whether a --where condition tests a message or consumer count and accepts 0, as `messages=0` and `consumers<2` do.
- */
+/** Whether a condition tests a message or consumer count and accepts 0, as `messages=0` and `consumers<2` do. */
 const excludesUsedQueues = ({column, findViolation}: Condition): boolean =>
   countColumns.test(column) && findViolation(0) === undefined
 
-/**
- * Returns a function that lists the queues of a virtual host. That function warns once if --where tests a count, such as
- * `messages`, that is unknown for some queues.
- */
 function createLister(client: HttpClient, vhost: string, selection: Selection | undefined) {
   let shouldWarn = selection?.conditions.some(({column}) => countColumns.test(column))
   return async (fields: string[]) => {
@@ -59,13 +50,7 @@ function createLister(client: HttpClient, vhost: string, selection: Selection | 
   }
 }
 
-/**
- * Waits until the API's counts for some quorum queues are up to date, so that a deletion or purge can rely on them.
- *
- * @param periods one observation for each queue, from `observeQueues`
- * @param columns the columns that --where, --if-empty or --if-unused tests. If one comes from the management
- *   statistics, the wait is longer by `collectionDelayMs`.
- */
+/** Waits until the tested `columns` of quorum queues are current, which takes longer for those from the statistics. */
 async function awaitColumns(client: HttpClient, periods: IdlePeriod[], columns: readonly string[]): Promise<void> {
   const current: string[] = [...totalFields, ...(session.canMonitor(await session.whoami(client)) ? ['consumers'] : [])]
   await awaitExactCounts(client, periods, columns.every((column) => current.includes(column)) ? 0 : collectionDelayMs)

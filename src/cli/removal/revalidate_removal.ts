@@ -13,45 +13,26 @@ import {toClause} from '../../lib/text.js'
 export interface RemovalTargets<R> {
   /** Lists all objects in their current state. @param fields the response fields that each item must have */
   list(fields: string[]): Promise<R[]>
-  /**
-   * Reads the current state of a few named objects, with one request for each.
-   *
-   * @returns `undefined` if the endpoint for a single object cannot supply `fields`, so that the caller must use `list`
-   */
+  /** Reads a few objects with one request each. Returns `undefined` if their endpoint cannot supply `fields`. */
   listNamed?(fields: string[], names: readonly string[]): Promise<R[] | undefined>
   /**
-   * Returns a key, such as the queue type, by which a bulk removal groups the objects. Each call of `listNamed` gets
-   * the names of one group only. A group that `listNamed` cannot read then does not force the others to use the slower
-   * `list`.
+   * Each call of `listNamed` gets one group only, so that a group that it cannot read does not slow down the others.
    */
   groupOf?(item: R): string
   /**
-   * Removes one object.
-   *
-   * @param client checks again that the object matches --match and --where, if a retry or a rate limiter delays the request
+   * @param client checks again that the object matches, if a retry or a rate limiter delays the request
    * @throws RemovalSkipped if the object no longer qualifies, and is kept
    */
   remove(item: R, client: HttpClient): Promise<unknown>
-  /**
-   * Whether a bulk removal must skip the object even if --match and --where select it. Exclusive queues are an example.
-   */
+  /** Whether the object must be skipped even if it is selected. */
   isProtected?(item: R): boolean
   /** Describes the data that removing these objects would destroy, such as `2 of them hold 30 messages.` */
   describeLoss?(items: readonly R[]): string | undefined | Promise<string | undefined>
-  /**
-   * Fetches further state of the selected objects, such as the Raft state of quorum queues, before `findBlocker` is called.
-   */
+  /** Fetches further state of the selected objects, such as their Raft state, before `findBlocker` is called. */
   inspect?(items: readonly R[]): Promise<void>
-  /**
-   * Waits until the broker's lagging counts have caught up for the objects that were passed to `inspect`.
-   *
-   * @returns whether the objects must be listed again before any is removed
-   */
+  /** Waits until the counts of the inspected objects are current. Returns whether they must be listed again. */
   settle?(): Promise<boolean>
-  /**
-   * Returns a sentence that says why removing these objects needs a further flag, such as --allow-data-loss for queues with
-   * stale message counts; `undefined` if they may be removed.
-   */
+  /** Returns a sentence that says why removing these objects needs a further flag, such as --allow-data-loss. */
   findBlocker?(items: readonly R[]): string | undefined
 }
 
@@ -65,10 +46,7 @@ export interface SelectionSnapshot<R> {
   names: ReadonlySet<string>
   /** The objects to remove, by name. */
   selected: ReadonlyMap<string, R>
-  /**
-   * The number of objects that --match and --where select, but that are skipped because of a reserved name, such as
-   * `amq.direct`, or because of `RemovalTargets.isProtected`.
-   */
+  /** The number of matching objects that are skipped because they are protected or have a reserved name. */
   protectedCount: number
 }
 
@@ -77,43 +55,29 @@ export interface RemovalOutcome {
   result: 'done' | 'skipped' | 'failed'
   /** Why the object was not removed. */
   reason?: string
-  /** The error, if the removal has failed. */
   error?: ToolError
 }
 
-/**
- * Thrown to keep one object of a bulk removal that has changed since it was selected, such as a queue that no longer matches
- * --where. The message is the reason to print.
- */
+/** Thrown to keep an object that has changed since it was selected. The message is the reason to print. */
 export class RemovalSkipped extends Error {}
 
 /** Lists the objects again during a bulk removal, to check that they still match. */
 interface SnapshotSource<R> {
-  /**
-   * Reads the current state of the objects, such as the queues of a virtual host, and applies --match and --where.
-   *
-   * @param names the objects that the snapshot must cover; by default, all
-   */
+  /** @param names the objects that the snapshot must cover; by default, all */
   take(names?: readonly string[]): Promise<SelectionSnapshot<R>>
-  /** Whether --match and --where test only the name, so that a selected object cannot stop matching before it is removed. */
+  /** Whether the conditions test only the name, so that a selected object cannot stop matching. */
   isByName: boolean
 }
 
-/**
- * The maximum age of the listing (`SelectionSnapshot`) that a bulk removal relies on to decide that an object still
- * matches --match and --where. The age counts from the start of the listing. A slow listing may be used for longer (see
- * `getRoundMs`).
- */
+/** The maximum age of the snapshot on which a removal relies, unless the listing itself is slow. */
 const maxSnapshotAgeMs = 2000
-/** The least time that a bulk removal allows for a round of removals before it lists the objects again. */
+/** The least time for a round of removals before the objects are listed again. */
 const minRoundMs = 500
 
 /**
- * Removes the objects in `initial.selected`, checking as it goes that they still match --match and --where. An object
- * that no longer matches is skipped. One that no longer exists counts as removed.
- *
- * It works in rounds, and lists all objects again between rounds. If that takes too long (see `isSlow`) and --where
- * tests more than the name, each round instead tries to fetch only the few objects that it is about to remove.
+ * Removes the objects in `initial.selected`. One that no longer matches is skipped, and one that no longer exists
+ * counts as removed. It lists all objects again between rounds. If that is slow and --where tests more than the name,
+ * each round instead tries to fetch only the objects that it is about to remove.
  */
 export async function removeWithRevalidation<R>(
   client: HttpClient,
@@ -126,9 +90,7 @@ export async function removeWithRevalidation<R>(
   const outcomes: RemovalOutcome[] = []
   let snapshot = (await targets.settle?.()) ? await source.take() : initial
   let hasBeenSlow = false
-  /**
-   * The names of the objects that `refresh` reads for the current round of removals; `undefined` to list all objects.
-   */
+  /** The objects that `refresh` reads for the current round; `undefined` for all. */
   let scope: string[] | undefined
   const refresh = async () => {
     snapshot = await source.take(scope)
@@ -161,30 +123,14 @@ export async function removeWithRevalidation<R>(
   return outcomes.sort((one, other) => (one.name < other.name ? -1 : 1))
 }
 
-/**
- * Whether a listing of objects that began `ageMs` ago is too old for a round of removals. A round lasts at least
- * `minRoundMs`, and must end before the listing is `maxSnapshotAgeMs` old.
- */
 const isSlow = (ageMs: number) => ageMs + minRoundMs > maxSnapshotAgeMs
 
-/**
- * Returns how long a bulk removal keeps removing objects before it lists them again. Such a round lasts as long as the
- * last listing took, so that listing does not dominate the run time, and at least `minRoundMs`. It ends earlier if the
- * listing would get older than `maxSnapshotAgeMs`. That cap does not apply to a slow listing (see `isSlow`).
- *
- * @param ageMs the time since the last listing began
- */
+/** A round lasts about as long as the last listing took, so that listing does not dominate the run time. */
 function getRoundMs(ageMs: number): number {
   if (isSlow(ageMs)) return ageMs
   return Math.min(Math.max(minRoundMs, ageMs), maxSnapshotAgeMs - ageMs)
 }
 
-/**
- * Returns the named object from a `SelectionSnapshot`, to confirm that it is still to be removed.
- *
- * @throws AlreadyApplied if the object no longer exists; RemovalSkipped if it no longer matches --match and --where, or if
- *   `findBlocker` now rejects it
- */
 function getSelected<R>(name: string, {names, selected}: SelectionSnapshot<R>, targets: RemovalTargets<R>) {
   if (!names.has(name)) throw new AlreadyApplied()
   const item = selected.get(name)
@@ -203,7 +149,6 @@ async function toOutcome(removal: Promise<void>): Promise<Omit<RemovalOutcome, '
   }
 }
 
-/** Converts a ToolError from removing an object to a failed `RemovalOutcome`. Any other error is a bug, and is rethrown. */
 function toFailure(error: unknown): Omit<RemovalOutcome, 'name'> {
   if (!(error instanceof ToolError)) throw error
   return {result: 'failed', reason: describeFailure(error), error}

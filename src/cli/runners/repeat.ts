@@ -13,7 +13,6 @@ const retryIntervalMs = 500
 /** Commands that `rmqctl await` can poll, besides health checks and lists. */
 const otherRepeatableIds = ['authenticate_user', 'node_health_check', 'ping', 'plugins:is_enabled']
 
-/** Whether `await` can repeat a command: a read-only health check or list, or one of `otherRepeatableIds`. */
 export function isRepeatable({id, Class}: LoadedCommand): boolean {
   const {prototype, effect} = Class
   if (effect === 'write') return false
@@ -21,14 +20,10 @@ export function isRepeatable({id, Class}: LoadedCommand): boolean {
 }
 
 /**
- * Repeats a command until it succeeds, for `rmqctl await`. A health check must keep passing for its `stableSeconds`.
- * All attempts share `scope.parent`, the connection of `await` itself.
+ * Repeats a command until it succeeds, and returns its output. A health check must keep passing for its
+ * `stableSeconds`. All attempts share the connection `scope.parent`.
  *
- * @param seconds the timeout
- * @param onRetry receives the reason for each retry
- * @returns the output of the command
- * @throws ToolError (75) on timeout
- * @throws any error of the command that is not worth a retry (see `attempt`)
+ * @throws ToolError (75) after `seconds`, or any error of the command that is not worth a retry
  */
 export async function repeatUntilPassed(
   scope: Scope & {parent: Connection},
@@ -61,13 +56,6 @@ export async function repeatUntilPassed(
   }
 }
 
-/**
- * Makes one attempt of `rmqctl await`: runs the awaited command and captures its output. A transient error or a data
- * error (65), such as a missing object, is returned as `failure`, since a later attempt may succeed. A data error of
- * `authenticate_user` is thrown instead.
- *
- * @throws any other error of the command
- */
 async function attempt({invocation, context, parent}: Scope & {parent: Connection}, deadline: number) {
   const remainingSeconds = Math.max(1, Math.ceil((deadline - clock.now()) / 1000))
   const options = new Map([...invocation.options, ['timeout', [`${remainingSeconds}`]]])

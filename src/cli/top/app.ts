@@ -20,7 +20,7 @@ export class TopApp implements ScreenListener {
   #timer: NodeJS.Timeout | undefined
   #isFetching = false
   #isClosed = false
-  /** Whether the user has changed the view, such as its sort order, during the current refresh, so that another is needed. */
+  /** Whether the user has changed the view during the current refresh, so that another is needed. */
   #isStale = false
   #quit = () => {}
   #fail = (_error: Error) => {}

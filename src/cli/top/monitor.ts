@@ -48,11 +48,7 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
   }
 }
 
-/**
- * Corrects the cluster's totals of ready and unacknowledged messages, which lag, with the more recent counts of `queues`. If
- * `queues` has every queue of the cluster, each total becomes the sum of their counts. Otherwise it becomes at least that
- * sum.
- */
+/** Corrects the cluster's message totals, which lag, with the more recent counts of `queues`. */
 function withRowCounts(totals: ClusterTotals, queues: readonly MonitoredQueue[]): ClusterTotals {
   const queueTotals = {...totals.queue_totals}
   for (const field of ['messages_ready', 'messages_unacknowledged'] as const) {
@@ -66,20 +62,15 @@ function withRowCounts(totals: ClusterTotals, queues: readonly MonitoredQueue[])
 }
 
 /**
- * Estimates the broker's processing time for a refresh of `top`, by subtracting network latency from its duration
- * (`tookMs`). Each round trip costs `latencyMs`. The lists take two round trips. Each queue then takes one request, or
- * two if it is classic, and `concurrency` such requests count as one round trip.
+ * Estimates the broker's processing time for a refresh. The lists take two round trips. Each queue then takes one
+ * request, or two if it is classic, and `concurrency` such requests count as one round trip.
  */
 export function subtractLatency(tookMs: number, latencyMs: number, queues: readonly Pick<MonitoredQueue, 'type'>[]) {
   const requestCount = queues.length + queues.filter(({type}) => type === 'classic').length
   return Math.max(0, tookMs - (2 + Math.ceil(requestCount / concurrency)) * latencyMs)
 }
 
-/**
- * Sorts queues again by the message counts that `top` displays. The broker has sorted the list by its lagging
- * statistics, whereas the displayed counts are more recent. Unavailable queues come first. A list that is sorted by
- * name or virtual host is returned unchanged.
- */
+/** The broker has sorted the list by its lagging statistics, whereas the displayed counts are more recent. */
 function sortByCurrentCounts(queues: MonitoredQueue[], {sort, isDescending}: QueueSelection): MonitoredQueue[] {
   if (sort === 'name' || sort === 'vhost') return queues
   const rank = (queue: MonitoredQueue) =>
@@ -95,9 +86,6 @@ function includeSelectedQueue(queues: MonitoredQueue[], viewState: TopViewState)
   return [...queues, {vhost, name, type}]
 }
 
-/**
- * Returns the seconds between refreshes of `top`, normally `seconds`. To limit the load on a slow broker, the interval is
- * raised to ten times the broker's time for the last refresh (`busyMs`), but never raised above 30 seconds.
- */
+/** Returns the seconds between refreshes. To spare a slow broker, they rise to ten times `busyMs`, up to 30. */
 export const getRefreshInterval = ({busyMs}: Pick<TopSnapshot, 'busyMs'>, {seconds}: {seconds: number}): number =>
   Math.max(seconds, Math.min(30, Math.ceil(busyMs / 100)))

@@ -24,13 +24,11 @@ export const getSamples = (details: MetricDetails | undefined): number[] =>
 export const getPublishRate = ({message_stats: stats}: MonitoredQueue) => stats?.publish_details?.rate
 export const getDeliverRate = ({message_stats: stats}: MonitoredQueue) => stats?.deliver_get_details?.rate
 
-/** Returns a count of a queue, or `undefined` if it is unknown. */
 export function findCount(queue: MonitoredQueue, field: Parameters<typeof countOf>[1]): number | undefined {
   const count = countOf(queue, field)
   return count === 'unknown' ? undefined : count
 }
 
-/** Whether the queue has ready messages and no consumers. */
 const hasUnconsumedMessages = (queue: MonitoredQueue) =>
   countOf(queue, 'consumers') === 0 && isKnownToReach(countOf(queue, 'messages_ready'), 1)
 

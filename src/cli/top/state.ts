@@ -95,10 +95,7 @@ export function applyKey(viewState: TopViewState, key: string, snapshot: TopSnap
   return {...viewState, ...applyShortcut(viewState, key)}
 }
 
-/**
- * Returns the entries of the virtual host picker that contain the typed text. The entry `undefined` means "all virtual
- * hosts".
- */
+/** Returns the entries of the picker that contain the typed text. `undefined` means all virtual hosts. */
 export const listVhostOptions = ({vhostFilter: text}: TopViewState, {vhosts}: TopSnapshot): (string | undefined)[] => [
   ...(text === '' ? [undefined] : []),
   ...vhosts.filter((name) => name.toLowerCase().includes(text.toLowerCase())),
@@ -136,7 +133,6 @@ function applyFilterKey({filter}: TopViewState, key: string): Partial<TopViewSta
   return {filter: editText(filter, key), cursor: 0, selectedQueue: undefined}
 }
 
-/** Applies a key press to a text input. */
 function editText(text: string, key: string): string {
   if (key === 'backspace') return [...text].slice(0, -1).join('')
   if (key === 'space') return `${text} `

@@ -3,7 +3,6 @@ import {padCell, truncateCells} from '../../output/layout.js'
 import type {ScreenLine, TextSpan} from '../../output/screen/lines.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
 
-/** A column of a table on the screen. */
 export interface ScreenColumn<T> {
   heading: string
   width: number
@@ -12,10 +11,7 @@ export interface ScreenColumn<T> {
   expands?: boolean
   /** The narrowest screen, in characters, on which the column is shown. */
   minScreenWidth?: number
-  /**
-   * Whether the column distinguishes rows that have the same name, as VHOST does for queues. If the screen is too narrow for
-   * the column, its text is appended to the duplicate names.
-   */
+  /** Whether the column tells rows of the same name apart. If it is hidden, its text is appended to such names. */
   isQualifier?: boolean
   text(item: T): string
   style?(item: T): TextStyle | undefined
@@ -28,7 +24,6 @@ interface TableLayout {
   isAscii: boolean
 }
 
-/** Defines a right-aligned column. */
 export function numberColumn<T>(heading: string, width: number, text: (item: T) => string): ScreenColumn<T> {
   return {heading, width, isRightAligned: true, text}
 }

@@ -35,7 +35,6 @@ function formatAlarms(node: MonitoredNode): string {
 /** The screen rows that `top` needs for everything but the rows of its table, such as the header and the key hints. */
 export const reservedRows = 9
 
-/** Draws the whole screen of `top`. */
 export function drawScreen(
   snapshot: TopSnapshot,
   viewState: TopViewState,
@@ -117,10 +116,7 @@ function formatMetrics(title: string, {columns}: Viewport, metrics: readonly [nu
   return ` ${title.padEnd(8)} ${texts.join(width ? '' : '  ')}`.trimEnd()
 }
 
-/**
- * Returns the increases of a counter between consecutive samples. An increase from 0 is returned as 0, because the
- * broker also reports 0 for samples that it no longer retains.
- */
+/** An increase from 0 counts as 0, because the broker also reports 0 for samples that it no longer retains. */
 const toDeltas = (samples: readonly number[]): number[] =>
   samples.slice(1).map((sample, index) => Math.max(0, sample - (samples[index] || sample)))
 

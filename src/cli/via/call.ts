@@ -27,20 +27,15 @@ export interface ViaCallOptions {
   readsStdin: boolean
   /** A clause that explains why the management API cannot run the command, or `undefined` if it can. */
   reason: string | undefined
-  /**
-   * The node that has answered the command's HTTP requests, if known. Unless the user has named a node, a local CLI
-   * tool is directed to this one, because the tool's default node may belong to another broker on this machine.
-   */
+  /** The serving node, if known. A local tool is directed to it, because its default node may be another broker's. */
   servingNode: string | undefined
   /** Whether the command has tried the management API first. */
   isFallback: boolean
 }
 
 /**
- * Builds the call of the node's CLI tool for a command line.
- *
- * @throws ToolError if --via is not configured, if the tool cannot run the command, or if the default node of a local tool
- *   may not be the broker at rmqctl's URL
+ * @throws ToolError if --via is not configured, if the tool cannot run the command, or if the default node of a local
+ *   tool may not be the broker at rmqctl's URL
  */
 export async function planViaCall(context: Context, options: ViaCallOptions): Promise<ViaCall> {
   const {invocation, flags, readsStdin, reason} = options
@@ -76,12 +71,7 @@ export async function planViaCall(context: Context, options: ViaCallOptions): Pr
   }
 }
 
-/**
- * For `--via local` without --node: checks that the CLI tool's default node is the broker at rmqctl's management URL.
- * The check is skipped with --dry-run, or if no URL is configured and the command has not tried the API.
- *
- * @throws NodeNameRequired if the default node may belong to another broker on this machine
- */
+/** For `--via local` without --node: the tool's default node may belong to another broker on this machine. */
 async function checkDefaultNode(context: Context, {invocation, flags, isFallback}: ViaCallOptions, source: string) {
   if (invocation.options.get('dry-run') === true) return
   const layers = await readLayers(flags, context)
@@ -94,11 +84,7 @@ async function checkDefaultNode(context: Context, {invocation, flags, isFallback
   await assertDefaultNodeMatches(context.env, {urls, toolFlags, source})
 }
 
-/**
- * Creates the error (69) for a command that needs the node's CLI tool when neither --via nor a setting says how to reach it.
- *
- * @param reason why the management API cannot run the command, as a clause
- */
+/** Creates the error (69) that asks for --via. `reason` is a clause that says why the API cannot run the command. */
 export async function createViaRequiredError(
   context: Context,
   {invocation, flags}: Pick<ViaCallOptions, 'invocation' | 'flags'>,
@@ -124,10 +110,7 @@ async function suggestVia(context: Context, flags: ConnectionFlags, tool: string
   return `${option}. For all commands, set RMQCTL_VIA, or via in the broker's profile`
 }
 
-/**
- * Replaces each `@FILE` argument with the file's JSON, since the node's CLI tool does not know that syntax. It then adds
- * --quiet, because the tool's banner would print the JSON, including any secrets.
- */
+/** The CLI tool does not know `@FILE`. --quiet is added because its banner would print the JSON, with any secrets. */
 function inlineJsonFiles({invocation, argValues}: ViaCallOptions): Invocation {
   if (!argValues.some(isJsonFile)) return invocation
   const args = invocation.args.map((text, index) => {
@@ -137,25 +120,20 @@ function inlineJsonFiles({invocation, argValues}: ViaCallOptions): Invocation {
   return {...invocation, args, options: new Map([...invocation.options, ['quiet', true]])}
 }
 
-/**
- * Flags that are not copied from the command line to the node's CLI tool: those that rmqctl handles itself, and --node,
- * --vhost and --timeout, which come from `forwardedFlags` instead, since a profile or a variable may set them.
- */
+/** --node, --vhost and --timeout come from `forwardedFlags` instead, since a profile or a variable may set them. */
 const omittedFlags = new Set([
   ...Object.keys({...connectionFlags, ...yesFlag}),
   ...['script-name', 'aliases-file', 'node', 'vhost', 'timeout'],
 ])
 
 /**
- * The words that are put before the command line of a CLI tool that must read stdin. The launcher script of rabbitmqctl
- * (seen from 3.12.13 on) counts the arguments to guess whether a command reads stdin. With any option it passes `-noinput`
- * to Erlang, and the read never returns. A later `-noshell` overrides that.
+ * The launcher script of rabbitmqctl (seen from 3.12.13 on) counts the arguments to guess whether a command reads
+ * stdin. With any option it passes `-noinput` to Erlang, and the read never returns. A later `-noshell` overrides that.
  */
 const stdinPrefix = ['env', 'ERL_ZFLAGS=-noshell']
 
 interface Token {
   text: string
-  /** The text with secrets redacted. */
   redacted: string
   /** The flag whose value this token is. */
   flagName?: string
@@ -168,26 +146,13 @@ interface CommandLineOptions {
   secretIndex: number
   /** Whether the node's CLI tool needs rmqctl's standard input, for example to read a password. */
   readsStdin: boolean
-  /**
-   * Flags to add to the command line to prevent an endless loop. If the `rabbitmqctl` that --via starts is really
-   * rmqctl, they tell it that another rmqctl has called it. See `listMarkerFlags`.
-   */
+  /** The flags from `listMarkerFlags`, which prevent an endless loop. */
   markers: readonly string[]
-  /**
-   * Whether rmqctl was called through a symlink such as `rabbitmqctl`, and forwards the call to the real tool on this
-   * machine. Secrets may then be passed as arguments, since the original call already shows them in the process list.
-   * False if an argument was read from `@FILE`.
-   */
+  /** Whether a script's call is forwarded to the real tool on this machine, so that its secrets may stay in argv. */
   isScriptsOwnCall: boolean
 }
 
-/**
- * Builds the command line for the node's CLI tool: the same command, arguments and flags, without the flags that only
- * rmqctl has. A secret argument is passed on the tool's stdin where possible, unless `via_secrets_in_argv` is set.
- *
- * @throws ToolError (64) if a secret, such as one in a flag, would remain in argv, where every user of the machine can
- *   see it, unless `via_secrets_in_argv` or `isScriptsOwnCall` allows that
- */
+/** A secret argument is passed on the tool's stdin where possible, because every user of the machine can see argv. */
 function buildToolCommandLine(
   {topic, name, args: inputArgs, options: inputFlags, tool: {isCompatibilityMode}}: Invocation,
   {program, secretIndex, readsStdin, markers, isScriptsOwnCall}: CommandLineOptions,

@@ -10,17 +10,11 @@ import {ToolError} from '../../lib/errors.js'
 import {getLocalTool, listLocalTools} from './local_tools.js'
 import {readOutput} from './run.js'
 
-/**
- * How long RabbitMQ's local CLI tool may take to list the listeners of its default node. It needs a few seconds to start,
- * and 7 more seconds to give up on a frozen node.
- */
+/** The tool needs a few seconds to start, and 7 more seconds to give up on a frozen node. */
 const queryTimeoutMs = 30_000
 const connectTimeoutMs = 1000
 
-/**
- * The error (69) that asks for -n, because the default node of RabbitMQ's local CLI tools may not be the broker at rmqctl's
- * URL.
- */
+/** The error (69) that asks for -n, because the default node may not be the broker at rmqctl's URL. */
 export class NodeNameRequired extends ToolError {
   constructor(summary: string) {
     super({summary, detail: 'name the node with -n NAME@HOST.'}, 'unavailable')
@@ -28,10 +22,7 @@ export class NodeNameRequired extends ToolError {
 }
 
 interface DefaultNodeOptions {
-  /**
-   * The management URLs that rmqctl uses on this machine. The CLI tool's default node should listen on the port of one of
-   * them.
-   */
+  /** The management URLs that rmqctl uses on this machine. */
   urls: readonly URL[]
   /** The options that the tool needs to reach its node, such as `--longnames`. */
   toolFlags: readonly string[]
@@ -40,9 +31,8 @@ interface DefaultNodeOptions {
 }
 
 /**
- * Checks that the node that RabbitMQ's local CLI tools use without -n is the broker at `options.urls`. The node passes if
- * its management listener has the port of one of these URLs. It also passes if nothing shows a mismatch: it is down, stopped
- * or booting, or it has no management listener and nothing else listens at the URLs.
+ * Checks that the default node's management listener has the port of one of the URLs. The node also passes if it is
+ * down, stopped or booting, or if it has no management listener and nothing else listens at the URLs.
  *
  * @throws NodeNameRequired for any other node, or if the tool does not finish in time
  */
@@ -58,10 +48,7 @@ export async function assertDefaultNodeMatches(env: NodeJS.ProcessEnv, options: 
   )
 }
 
-/**
- * Asks the local tool for the management ports of its default node. Returns `undefined` if the tool reports no
- * listeners, for example because RabbitMQ is not running there.
- */
+/** Returns `undefined` if the tool reports no listeners, for example because RabbitMQ is not running. */
 async function listManagementPorts(env: NodeJS.ProcessEnv, {toolFlags, source}: DefaultNodeOptions) {
   const [diagnostics] = listLocalTools(env, 'rabbitmq-diagnostics')
   // `status` has the same listeners, but is slow on a large node.

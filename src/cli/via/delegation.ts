@@ -8,10 +8,7 @@ import {listAncestorNames} from '../../lib/processes.js'
 
 const processTitle = 'rmqctl --via'
 
-/**
- * Returns the flags that mark a command line as started by --via: `--script-name=TOOL` twice. The repetition is the
- * marker, since a user or a wrapper script would pass the flag only once. It has no effect on RabbitMQ's own tool.
- */
+/** A user or a wrapper script would pass the flag only once. The repetition has no effect on RabbitMQ's own tool. */
 const toMarkerFlags = (tool: string) => [`--script-name=${tool}`, `--script-name=${tool}`]
 
 /** Counts the rmqctl processes on this machine that have started this one through `via`. */

@@ -6,10 +6,7 @@ import {ToolError} from '../../lib/errors.js'
 /** The file names of rmqctl's entry points: in the npm package, and in the packages that include Node.js. */
 const entryPoints = ['run.cjs', 'rmqctl']
 
-/**
- * The size up to which a program in PATH, such as `rabbitmqctl`, is read to see whether it is only a script that calls
- * rmqctl.
- */
+/** The size up to which a program in PATH is read to see whether it is only a script that calls rmqctl. */
 const maxWrapperBytes = 1024
 
 /**
@@ -20,12 +17,7 @@ const maxWrapperBytes = 1024
 export const listLocalTools = (env: NodeJS.ProcessEnv, tool: string): string[] =>
   listExecutables(env, tool).filter((path) => !isRmqctl(path))
 
-/**
- * Returns the path of RabbitMQ's own CLI tool, such as `rabbitmqctl`, for `--via local`.
- *
- * @param source where `local` was set, such as `--via` or `RMQCTL_VIA`, for the error message
- * @throws ToolError (69) if the tool is not in PATH
- */
+/** Returns the path of RabbitMQ's own tool. `source` is where `local` was set. @throws ToolError (69) if not in PATH */
 export function getLocalTool(env: NodeJS.ProcessEnv, tool: string, source: string): string {
   const [path] = listLocalTools(env, tool)
   if (path !== undefined) return path

@@ -19,10 +19,9 @@ import {getLocalTool} from './local_tools.js'
 import {runStep} from './run.js'
 
 /**
- * Parses the value of `rolling_restart --exec`, the template of the command line that restarts one node.
+ * Parses `rolling_restart --exec`, the template of the command line that restarts one node.
  *
- * @throws UsageError (64) if it uses shell syntax or an unknown placeholder, or has none of `{node}`, `{host}` and
- *   `{short_host}`
+ * @throws UsageError (64) for shell syntax or an unknown placeholder, or if no placeholder names the node
  */
 export function parseExecFlag(text: string): ViaTemplate {
   const template = splitTemplate(text, nodePlaceholderNames, (problem) => new UsageError(`--exec ${problem}`))

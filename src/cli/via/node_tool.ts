@@ -16,24 +16,17 @@ const denialTexts = {
 }
 
 /**
- * Runs a command with one of RabbitMQ's own CLI tools, such as rabbitmqctl, reached through --via. Some commands use
- * the tool from the start. Others fall back to it if the management API lacks a feature, is unreachable or, in
- * compatibility mode, denies access.
+ * Runs a command with the node's CLI tool (--via). Some commands use the tool from the start. Others fall back to it if
+ * the management API lacks a feature, is unreachable or, in compatibility mode, denies access.
  */
 export class NodeTool {
-  /**
-   * The command's management API connection. Setting it enables the fallback to the node's CLI tool when the API cannot
-   * serve the command.
-   */
+  /** The command's connection. Setting it enables the fallback. */
   fallbackFor: Connection | undefined
   /** Whether the tool has the command and all its flags. `chooseRoute` sets it. */
   acceptsCommandLine = false
   /** Why the management API is unreachable, as a clause. */
   #outage: string | undefined
-  /**
-   * Whether the management API has answered the test request of `assertApiResponds`. The command may have read stdin
-   * since then. So if the API later denies access, rmqctl cannot fall back to a CLI tool that needs that input.
-   */
+  /** Whether the API has answered `assertApiResponds`. The command may have read stdin since then. */
   #hasResponded = false
   #servingNode: string | undefined
   readonly #command: {readonly context: Context}
@@ -44,19 +37,14 @@ export class NodeTool {
     this.#commandLine = commandLine
   }
 
-  /**
-   * Whether the user has configured how to reach the node's CLI tool, with --via, RMQCTL_VIA or a profile's `via`. If
-   * not, `prefer` does nothing. --kubernetes alone does not count, since many users lack the permission to run
-   * `kubectl exec`.
-   */
+  /** --kubernetes alone does not count, since many users lack the permission to run `kubectl exec`. */
   get #hasVia(): boolean {
     return this.fallbackFor?.settings.via !== undefined
   }
 
   /**
-   * Whether to fall back to the node's CLI tool if the management API denies access. This keeps a rabbitmqctl script
-   * working after it has changed the password or permissions of rmqctl's own user. True only in compatibility mode, and
-   * only if `via` is presumed to reach the same broker as the API URL.
+   * Whether to fall back if the API denies access. This keeps a rabbitmqctl script working after it has changed the
+   * password or permissions of rmqctl's own user.
    */
   get #mayBypassLogin(): boolean {
     return (
@@ -65,8 +53,7 @@ export class NodeTool {
   }
 
   /**
-   * Chooses between the API and the node's CLI tool, and enables the fallback to the tool where it is possible. Commands
-   * that exist only in rmqctl, and `--formatter nagios`, use the API even with --via-always.
+   * Chooses between the API and the tool, and enables the fallback where it is possible.
    *
    * @param ownFlag a flag on the command line, such as `match`, that the tool would reject or ignore
    * @throws UsageError for such a flag with --via-always
@@ -90,8 +77,6 @@ export class NodeTool {
   }
 
   /**
-   * Builds the command line for the node's CLI tool.
-   *
    * @param reason why the management API cannot run the command, as a clause
    * @throws ToolError if no setting says how to reach the tool, or if it cannot run the command
    */
@@ -104,16 +89,12 @@ export class NodeTool {
     })
   }
 
-  /** Creates the error (69) that asks for --via. @param reason why the management API cannot run the command, as a clause */
+  /** Creates the error (69) that asks for --via. */
   async createRequiredError(reason: string, notes?: readonly string[]): Promise<ToolError> {
     return (await import('./call.js')).createViaRequiredError(this.#command.context, this.#commandLine, reason, notes)
   }
 
-  /**
-   * Runs the node's CLI tool, or only prints its command line if `call.isPreview` is set.
-   *
-   * @throws AlreadyReported if the tool fails
-   */
+  /** Runs the tool, or only prints its command line for a preview. @throws AlreadyReported if the tool fails */
   async run(call: ViaCall): Promise<void> {
     const {context} = this.#command
     await (await import('./run.js')).runProgram(context, call)
@@ -121,11 +102,10 @@ export class NodeTool {
   }
 
   /**
-   * Hands the command to the node's CLI tool if `via` is set, the tool can run the command, and rmqctl has not yet sent
-   * a write. Otherwise the command continues over HTTP.
+   * Hands the command to the tool if `via` is set, the tool can run it, and rmqctl has not yet sent a write.
    *
-   * @param limitation what the management API lacks, such as `cannot force a deletion`
-   * @throws MissingFromApi to hand the command over. The error is passed to `takeOverAfter`, which runs the tool.
+   * @param limitation completes "the management API …", such as `cannot force a deletion`
+   * @throws MissingFromApi to hand the command over to `takeOverAfter`
    */
   async prefer(limitation: string): Promise<void> {
     if (!this.#hasVia) return
@@ -133,13 +113,7 @@ export class NodeTool {
     if (await this.#planFallback(reason)) throw new MissingFromApi(reason)
   }
 
-  /**
-   * Hands the command to the node's CLI tool as `prefer` does. Prints a warning if the command continues over HTTP
-   * instead.
-   *
-   * @param limitation completes "the management API …", such as `has no process IDs`
-   * @param outcome the end of the warning, such as `; printed empty`
-   */
+  /** Like `prefer`, but warns if the command continues over HTTP. `outcome` ends the warning: `; printed empty`. */
   async preferOrWarn(limitation: string, outcome = ''): Promise<void> {
     await this.prefer(limitation)
     this.#command.context.io.warn(`Warning: the management API ${limitation}${outcome}.`)
@@ -161,11 +135,9 @@ export class NodeTool {
   }
 
   /**
-   * Has the node's CLI tool run a command that has failed because the API lacks a feature, is unreachable or has denied
-   * access.
+   * Has the tool run a command that has failed because the API lacks a feature, is unreachable or has denied access.
    *
-   * @throws `error` itself if it has another cause, if the tool cannot run the command, or if the command has already made a
-   *   change
+   * @throws `error` itself if it has another cause, if the tool cannot run the command, or after a change
    */
   async takeOverAfter(error: unknown): Promise<void> {
     const {io} = this.#command.context
@@ -182,12 +154,7 @@ export class NodeTool {
     await this.run(call)
   }
 
-  /**
-   * Returns the reason to fall back to the node's CLI tool if `error` means that the management API has denied access.
-   *
-   * @returns `undefined` for any other error. Also `undefined` if the fallback is not allowed (see `#mayBypassLogin`),
-   *   or if the tool needs standard input that rmqctl may already have read.
-   */
+  /** Returns the reason to fall back after a denial, unless the tool needs stdin that rmqctl may already have read. */
   async #describeDenial(error: unknown): Promise<string | undefined> {
     if (!this.#mayBypassLogin || !this.fallbackFor?.isOpen) return undefined
     if (this.#commandLine.readsStdin && this.#hasResponded) return undefined
@@ -195,10 +162,7 @@ export class NodeTool {
     return denial && denialTexts[denial]
   }
 
-  /**
-   * Builds the call of the node's CLI tool for a command that the API cannot serve. Returns `undefined` if the tool cannot
-   * run the command, or if rmqctl has already sent a write, which the tool would repeat.
-   */
+  /** Returns `undefined` if the tool cannot run the command, or would repeat a write that rmqctl has already sent. */
   async #planFallback(reason: string): Promise<ViaCall | undefined> {
     const connection = this.fallbackFor
     if (!connection || (connection.isOpen && connection.client.changes.hasStarted)) return undefined

@@ -3,10 +3,7 @@ import type {Io} from '../../output/io.js'
 /** The lines with which rabbitmqctl asks for a password that is not among its arguments (3.10.8 to 4.3.6). */
 const promptPattern = /^(Password|Hashed and salted password): \r?\n$/
 
-/**
- * Copies the stdout of rabbitmqctl line by line, except for its `Password:` prompt. The prompt appears only because rmqctl
- * has moved the user's password argument to the tool's stdin.
- */
+/** Copies rabbitmqctl's stdout without the prompt, which appears only because rmqctl moved the password to stdin. */
 export async function printWithoutPrompt(io: Io, chunks: AsyncIterable<Buffer>): Promise<void> {
   let pending = Buffer.alloc(0)
   for await (const chunk of chunks) {

@@ -22,10 +22,7 @@ export interface ViaCall {
   stdin?: string | undefined
   /** Where `via` was set, such as `--via` or `RMQCTL_VIA`, for error messages. */
   source: string
-  /**
-   * Whether to print the command line instead of running it, for --dry-run. It is false in compatibility mode, where
-   * --dry-run is passed on to the node's CLI tool.
-   */
+  /** Whether to print the command line instead of running it. In compatibility mode, --dry-run is passed on instead. */
   isPreview: boolean
   /** Whether the node's CLI tool needs rmqctl's standard input, for example to read a password. */
   readsStdin: boolean
@@ -34,10 +31,7 @@ export interface ViaCall {
 const terminalSignals: NodeJS.Signals[] = ['SIGINT', 'SIGQUIT']
 const handledSignals: NodeJS.Signals[] = ['SIGTERM', 'SIGHUP', ...terminalSignals]
 
-/**
- * Chooses the stdin of a child process. A program gets stdin only if its command reads it, because ssh would consume the
- * input of the calling script. A terminal is always passed on, for password prompts.
- */
+/** ssh would consume the input of the calling script. A terminal is always passed on, for password prompts. */
 const chooseStdin = (readsStdin: boolean) => (readsStdin || isatty(0) ? 'inherit' : 'ignore')
 
 /**
@@ -57,11 +51,10 @@ export async function runProgram({io, env}: Context, call: ViaCall): Promise<voi
 }
 
 /**
- * Runs RabbitMQ's real CLI tool, such as rabbitmqctl, when a symlink or wrapper script for rmqctl shadows it in PATH.
- * In that case --via has started this rmqctl by mistake, so it hands over to the next program named `tool` in PATH. If
- * that one is rmqctl too, it does the same.
+ * Hands over to the next program named `tool` in PATH, after --via has started this rmqctl by mistake because a symlink
+ * or a wrapper script shadows the real tool. If that one is rmqctl too, it does the same.
  *
- * @param linkCount how many programs named `tool` were started and turned out to be rmqctl, including this process
+ * @param linkCount how many programs named `tool` turned out to be rmqctl, including this process
  * @throws ConfigError (78) if PATH has no further program named `tool`
  * @throws AlreadyReported if the tool fails, ToolError (69) if it cannot be started
  */

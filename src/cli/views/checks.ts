@@ -46,12 +46,7 @@ export const formatRunningState = (node: string, isRunning: boolean) =>
     ? `RabbitMQ on node ${node} is fully booted and running`
     : `RabbitMQ on node ${node} is not running or has not fully booted yet (check with is_booting)`
 
-/**
- * Creates the result of a port check that has passed. rabbitmq-diagnostics prints this result even with `-s`.
- *
- * @param listeners only for JSON and YAML
- * @param qualifier such as `TCP only`, appended in parentheses
- */
+/** Creates the result of a port check that has passed, which rabbitmq-diagnostics prints even with `-s`. */
 export function createReachableResult(
   node: string,
   ports: readonly number[],
@@ -68,12 +63,7 @@ export function createReachableResult(
   }
 }
 
-/**
- * Creates the CRITICAL result for listener ports of a node to which rmqctl could not connect.
- *
- * @param listeners the node's listeners, which describe `closedPorts`. A port without a listener is shown by its number
- *   alone.
- */
+/** Creates the result of a failed port check. A port without a listener is shown by its number alone. */
 export function createUnreachableResult(
   node: string,
   closedPorts: readonly number[],

@@ -21,9 +21,7 @@ export class ClusterReport {
   readonly #status: ClusterStatus
 
   /**
-   * @param isInteractive whether the report is for a person at a terminal, so that its version lines need not match those of
-   *   rabbitmqctl
-   * @param isPlain see `Printer.isPlain`
+   * @param isInteractive whether the report is for a terminal, so that its version lines need not match rabbitmqctl's
    */
   constructor(
     status: ClusterStatus,
@@ -51,10 +49,7 @@ export class ClusterReport {
     ]
   }
 
-  /**
-   * The entries of `unreported` whose absence may hide a problem in the cluster, such as
-   * `the network partitions of rabbit@mq2`.
-   */
+  /** The entries of `unreported` whose absence may hide a problem in the cluster. */
   get unreportedHealth(): string[] {
     const withoutStatus = getNames(this.#runningNodes.filter(({maintenance}) => maintenance === unknownStatus))
     const silentNodes = this.#nodesWithoutStatistics

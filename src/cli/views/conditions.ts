@@ -12,10 +12,7 @@ export interface Condition {
   column: string
   /** Whether the condition compares its column with a number, as `messages<=1000` does. */
   isNumeric: boolean
-  /**
-   * The lowest and highest accepted number: `messages>=5` sets `min`, `messages<=5` sets `max`, and `messages=5` sets
-   * both. `<` and `>` set neither.
-   */
+  /** The bounds that `>=`, `<=` and `=` set. `<` and `>` set neither. */
   min?: number | undefined
   max?: number | undefined
   /** Returns a clause that explains why the value violates the condition, or `undefined` if it satisfies it. */
@@ -27,7 +24,6 @@ const conditionPattern = /^([\w.-]+)(\s*)(!=|<=|>=|=|<|>|~)(\s*)(.*)$/s
 
 const emptyValuePattern = '^$'
 
-/** Splits a condition into a known column, an operator and an operand. @throws UsageError if it is malformed */
 function splitCondition(text: string, columns: Columns<never>): {column: string; operator: string; operand: string} {
   const [, column = '', spaceBefore = '', operator = '', spaceAfter = '', operand = ''] =
     conditionPattern.exec(text) ?? []
@@ -48,7 +44,6 @@ function splitCondition(text: string, columns: Columns<never>): {column: string;
   return {column, operator, operand}
 }
 
-/** Parses a condition on a table with these columns. @throws UsageError */
 function parseCondition(text: string, columns: Columns<never>): Condition {
   const {column, operator, operand} = splitCondition(text, columns)
   if (operator === '~') return createPatternCondition(column, operand)
@@ -68,7 +63,7 @@ function parseCondition(text: string, columns: Columns<never>): Condition {
   }
 }
 
-/** Returns the message for a condition that fails because its column has no value. Even `consumers!=0` fails then. */
+/** A condition fails if its column has no value, even `consumers!=0`. */
 const describeUnknownValue = (column: string) => `${column} is empty, or not known yet`
 
 function createPatternCondition(column: string, pattern: string): Condition {
@@ -84,11 +79,7 @@ function createPatternCondition(column: string, pattern: string): Condition {
   }
 }
 
-/**
- * Compiles a regular expression from a flag such as --match. The default pattern matches every text.
- *
- * @throws UsageError if the pattern is invalid
- */
+/** Compiles the regular expression of a flag such as --match. @throws UsageError */
 export function compilePattern(pattern = '.*'): (text: string) => boolean {
   try {
     return compileFilterPattern(pattern)
@@ -102,9 +93,7 @@ interface CellTest {
   column: string
   operator: string
   operand: string
-  /**
-   * The right-hand side of the condition as a number, such as 1000 for `messages<=1000`; `undefined` if it is not numeric.
-   */
+  /** The operand as a number, if it is numeric. */
   number: number | undefined
   value: Term
   text: string
@@ -137,10 +126,7 @@ function findRangeViolation({column, operator, operand, number = 0, value, text}
   return violation ? `${column} is ${text}, ${violation}` : undefined
 }
 
-/**
- * Parses the operand of a condition as a number: `12`, `0.5`, a size such as `100MB` (in bytes), or a date (in milliseconds
- * since the epoch).
- */
+/** Parses `12`, `0.5`, a size such as `100MB` (to bytes), or a date (to milliseconds since the epoch). */
 function parseQuantity(text: string): number | undefined {
   const [, number, unit = ''] = /^(-?\d+(?:\.\d+)?) ?([a-z]+)?$/i.exec(text) ?? []
   if (number === undefined) return parseDateMs(text)
@@ -175,7 +161,7 @@ export class Selection {
     return this.conditions.flatMap(({column}) => this.#columns[column]?.requiredFields ?? [])
   }
 
-  /** Returns an explanation for each `--match` or `--where` condition that a listed object, such as a queue, violates. */
+  /** Returns an explanation for each condition that an item violates. */
   listViolations(item: unknown): string[] {
     return this.conditions.flatMap(
       ({column, findViolation}) => findViolation(readCell(this.#columns[column], item)) ?? [],
@@ -187,12 +173,7 @@ export class Selection {
   }
 }
 
-/**
- * Parses the flags `--match` and `--where`.
- *
- * @param nameColumn the column that `--match` applies to
- * @throws UsageError
- */
+/** Parses --match, which applies to `nameColumn`, and --where. @throws UsageError */
 export function parseSelection(
   {match, where = []}: {match?: string | undefined; where?: string[] | undefined},
   columns: Columns<never>,

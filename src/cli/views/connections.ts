@@ -17,10 +17,7 @@ import {
 } from '../../output/columns.js'
 import {encodeConnectionName} from './connection_names.js'
 
-/**
- * The `pid` column of a connection: its encoded name, which `close_connection` accepts instead of an Erlang pid. It is empty
- * when several connections share a name.
- */
+/** The encoded name, which `close_connection` accepts instead of an Erlang pid; empty if the name is not unique. */
 const connectionPidColumn: Column<Connection> = pidSubstitute(['name', 'node'], ({name, isShared}) =>
   isShared ? null : encodeConnectionName(name),
 )

@@ -27,7 +27,6 @@ export function findCookieSources(cookie: string | undefined, env: NodeJS.Proces
   }
 }
 
-/** Formats the sources of the Erlang cookie (file, option and environment variable) as lines, with a heading for each. */
 export const formatCookieSources = (sources: CookieSources, bold: (heading: string) => string): string[] => [
   bold('Cookie File'),
   `Effective user: ${sources.effective_user ?? '(none)'}`,

@@ -25,12 +25,7 @@ const isDeath = (value: unknown): value is Death =>
   typeof value.time === 'number' &&
   !Number.isNaN(new Date(value.time * 1000).getTime())
 
-/**
- * Converts a message's dead-lettering history (`x-death`) to `[label, text]` rows for display.
- *
- * @returns the rows, and the headers that remain to be shown. If `x-death` is absent or malformed, there are no rows and all
- *   headers remain.
- */
+/** Converts a valid `x-death` to `[label, text]` rows, and returns them with the headers that remain to be shown. */
 export function describeDeaths(headers: JsonObject): {rows: string[][]; otherHeaders: JsonObject} {
   const {'x-death': deaths, ...otherHeaders}: Record<string, Json> = headers
   if (!Array.isArray(deaths) || deaths.length === 0 || !deaths.every(isDeath)) return {rows: [], otherHeaders: headers}

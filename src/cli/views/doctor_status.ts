@@ -5,11 +5,10 @@ import {formatFindingSentence} from '../../operations/diagnostics/text.js'
 import type {PluginResult} from '../../output/nagios.js'
 
 /**
- * Summarises the results of `doctor` for `--formatter nagios`. The status is UNKNOWN if the cluster could not be examined.
+ * Summarises the results of `doctor` for `--formatter nagios`.
  *
- * @param report the problems found, and the resources that the user may not list, such as `nodes`; `undefined` if no
- *   management URL was usable
- * @param ignoredCount the number of problems that --ignore has suppressed; `undefined` without --ignore
+ * @param report the findings, and the resources that the user may not list; `undefined` if no URL was usable
+ * @param ignoredCount the number of findings that --ignore has suppressed; `undefined` without --ignore
  */
 export function toDoctorStatus(
   checks: readonly ConnectivityResult[],

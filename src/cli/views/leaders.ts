@@ -21,7 +21,6 @@ export async function rebalanceAndPrint({client, printer, node}: ConnectedComman
   await printer.printValue(await node.wrapResult(hasObjects ? rows.map((row) => new TermMap(row)) : rows))
 }
 
-/** Returns one row for each node, with its number of queue leaders by queue type. The stream column is omitted if it is all 0. */
 function toLeaderRows(leaderCounts: readonly LeaderCounts[]): Row[] {
   const types = Object.keys(leaderCounts[0]?.counts ?? {}).filter(
     (type) => type !== 'stream' || leaderCounts.some(({counts}) => counts[type]),

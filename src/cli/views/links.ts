@@ -9,20 +9,14 @@ type Shovel = shovels.Shovel
 /** A shovel or a federation link. The set of fields varies between links. */
 type LinkRecord = Record<string, Term>
 
-/**
- * The default columns of a list of shovels or federation links on a terminal. With all fields, it would be 200 characters
- * wide.
- */
+/** The default columns on a terminal. With all fields, the list would be 200 characters wide. */
 const summaryFields = [
   ...['vhost', 'name', 'upstream', 'state', 'status', 'exchange', 'queue'],
   ...['source', 'destination'].flatMap((side) => [`${side}_queue`, `${side}_exchange`, `${side}_address`]),
   ...['termination_reason', 'error'],
 ]
 
-/**
- * Converts shovels or federation links to rows. With `aligned` and `pretty_table`, all rows get the same columns. In
- * other formats, each row has only the fields that its own shovel or federation link has.
- */
+/** With `aligned` and `pretty_table`, all rows get the same columns. Otherwise each has only its own fields. */
 export function toLinkRows(links: readonly LinkRecord[], format: FormatterName): Row[] {
   const rows = links.map((link) => MapRow.from(sortEntries(link)))
   if (format !== 'aligned' && format !== 'pretty_table') return rows
@@ -51,7 +45,6 @@ export function toShovelRecord(shovel: Shovel, missing: '' | null): LinkRecord {
   return isRunning ? {...record, ...getEndpointFields(shovel)} : record
 }
 
-/** Returns the message counts that the broker reports for a shovel. */
 const getMessageCounts = (shovel: Shovel): Record<string, Term> =>
   Object.fromEntries(
     (['remaining', 'remaining_unacked', 'pending', 'forwarded'] as const).flatMap((field) => {
@@ -62,7 +55,6 @@ const getMessageCounts = (shovel: Shovel): Record<string, Term> =>
 
 const endpointNames = {src: 'source', dest: 'destination'} as const
 
-/** The protocol, address, queue and exchange of the source and the destination, as far as the broker reports them. */
 const getEndpointFields = (shovel: Shovel): Record<string, Term> =>
   Object.fromEntries(
     Object.entries(shovel).flatMap(([field, value]) => {
@@ -98,12 +90,7 @@ export function toFederationLinkRecord(link: federation.FederationLink, missing:
 /** Pads the hour of a timestamp. The API writes hours before 10 with one digit, rabbitmqctl with two. */
 const padHour = (timestamp: string) => timestamp.replace(/ (\d):/, ' 0$1:')
 
-/**
- * Formats rabbitmqctl's message for an unknown shovel.
- *
- * @param mentionsParameterDeletion whether to add that the shovel's runtime parameter will be deleted, as
- *   `rabbitmqctl delete_shovel` does from 4.0 on
- */
+/** Formats rabbitmqctl's message. From 4.0 on, its `delete_shovel` mentions the deletion of the parameter. */
 export const formatShovelNotFound = (node: string, vhost: string, mentionsParameterDeletion = false) =>
   mentionsParameterDeletion
     ? `Shovel with the given name was not found on the target node '${node}' and/or virtual host '${vhost}'. It may be failing to connect and report its state, will delete its runtime parameter...`

@@ -6,10 +6,7 @@ import {formatBytes} from './units.js'
 
 const toPercentage = (part: number, whole: number) => new Float(Number(((part / whole) * 100).toFixed(2)))
 
-/**
- * The output of `memory_breakdown`, largest category first. Percentages are relative to the node's total memory, taken as
- * the largest of the `rss`, `allocated` and `erlang` totals.
- */
+/** The output of `memory_breakdown`. Percentages are relative to the largest of the node's totals. */
 export function toMemoryReport({total, strategy: _, ...bytesByCategory}: MemoryBreakdown, unit: string) {
   const largestTotal = Math.max(...Object.values(total))
   const categories = Object.entries(bytesByCategory as Record<string, number>)
@@ -30,15 +27,10 @@ export function toMemoryReport({total, strategy: _, ...bytesByCategory}: MemoryB
     text: lines.join(''),
     object: new TermMap(usages),
     term: atomPairs(usages),
-    /**
-     * The memory breakdown as one table row, with the columns `CATEGORY.bytes` and `CATEGORY.percentage` for each
-     * category, in reverse alphabetical order.
-     */
     row: cells.sort(([a], [b]) => compareBytes(b, a)),
   }
 }
 
-/** Lists the memory categories with their sizes in bytes, sorted by name. */
 const listCategories = (memory: MemoryBreakdown): [string, number][] =>
   sortEntries(memory).flatMap(([name, value]): [string, number][] => (typeof value === 'number' ? [[name, value]] : []))
 

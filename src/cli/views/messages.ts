@@ -56,19 +56,15 @@ export const truncatePayload = (message: ReceivedMessage, bytes: number): Receiv
   ...encodePayload(concatPayloads([message], '').subarray(0, bytes)),
 })
 
-/**
- * The threshold for warning that a fetched and requeued message is close to the queue's delivery limit. rmqctl warns if
- * the message has fewer requeues left than this.
- */
+/** rmqctl warns if a peeked message has fewer requeues left than this. */
 const fewRequeues = 6
 
 /**
- * Warns if a peek (fetching and requeueing) has brought messages close to the queue's delivery limit, and saves those now
- * past the limit to a recovery file. Call it before printing the messages, because rmqctl may exit while it prints.
+ * Warns if a peek has brought messages close to the delivery limit, and saves those past it to a recovery file. Call it
+ * before printing the messages, because rmqctl may exit while it prints.
  *
- * @param peeked the fetched messages. If they may exceed the limit, their payloads must not be truncated, since they are
- *   saved.
- * @returns the messages past the limit as JSON Lines; `undefined` if there are none, or if a dead-letter queue receives them
+ * @param peeked their payloads must not be truncated if they may exceed the limit, since they are saved
+ * @returns the messages past the limit as JSON Lines; `undefined` if there are none, or if they are dead-lettered
  */
 export async function reportPeek(
   io: Io,

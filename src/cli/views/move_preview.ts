@@ -12,7 +12,6 @@ export interface MovePreview {
   destinations: readonly string[]
 }
 
-/** Formats the result of a dry run as text, as an object and as rows. */
 export function formatMovePreview(preview: MovePreview, verb: 'moved' | 'requeued') {
   const {messages, exact, destinations} = preview
   const quoted = destinations.map((name) => `'${name}'`)

@@ -15,10 +15,7 @@ export const mqttColumns = {
   ...unavailableColumns('messages_unconfirmed', 'messages_unacknowledged'),
 } satisfies Columns<Connection>
 
-/**
- * The columns of `list_mqtt_connections` and `list_web_mqtt_connections` from RabbitMQ 3.12 on, which introduced native
- * MQTT. `all` is in the order in which `--verbose` prints them.
- */
+/** The columns from RabbitMQ 3.12 on, which introduced native MQTT. `all` is in the order of `--verbose`. */
 export const nativeMqttColumnSet = {
   all: splitNames(
     'pid protocol host port peer_host peer_port ssl ssl_protocol ssl_key_exchange ssl_cipher ssl_hash vhost user client_id',

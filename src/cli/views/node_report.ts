@@ -6,18 +6,14 @@ import {escapeForTerminal} from '../../output/terminal.js'
 
 /** The status of a node or a cluster, in its three output forms. */
 export interface NodeReport {
-  /** The report as human-readable text. */
   sections: Section[]
-  /** The status of the node or cluster as `--formatter json` and `--formatter yaml` print it. */
+  /** The status for JSON and YAML. */
   object: Term
-  /** The status of the node or cluster as `--formatter erlang` prints it. */
+  /** The status for the `erlang` formatter. */
   term: Term
   /** The values missing from the report, as phrases that complete "the management API does not report …". */
   unreported: string[]
-  /**
-   * The entries of `unreported` to warn of. The list is empty unless a missing value, such as the network partitions,
-   * may hide a problem. rmqctl warns of all of `unreported` if this field is absent, or in compatibility mode.
-   */
+  /** The entries of `unreported` that may hide a problem. If set, only compatibility mode warns of the others. */
   unreportedHealth?: string[]
 }
 

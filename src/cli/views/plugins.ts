@@ -2,10 +2,7 @@ import type {Plugin} from '../../client/api/nodes/plugins.js'
 import {sortEntries} from '../../lib/byte_order.js'
 import {atom, atomMap, atoms, type Term} from '../../lib/erlang/term.js'
 
-/**
- * Why rabbitmq-plugins on the node (--via) is preferred to the API for listing plugins. The text completes the sentence "the
- * management API …".
- */
+/** Why the CLI tool is preferred for listing plugins. The text completes "the management API …". */
 export const pluginDelayLimitation = 'takes a few seconds to show that a plugin was enabled or disabled'
 
 export type PluginDetailLevel = 'minimal' | 'normal' | 'verbose'
@@ -80,10 +77,7 @@ export function formatUnchangedPlugins({action, configured, node, isOffline}: Un
   ]
 }
 
-/**
- * Returns the machine-readable output of rabbitmq-plugins if no plugin changes: the list of enabled plugins, then a summary
- * map with keys such as `mode` and `started`.
- */
+/** Returns the machine-readable output of rabbitmq-plugins if no plugin changes. */
 export const toUnchangedPluginTerms = ({action, configured, isOffline}: UnchangedPlugins): Term => [
   atoms(configured),
   toSortedAtomMap({

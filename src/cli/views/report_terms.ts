@@ -8,10 +8,7 @@ export const toAlarmMap = (alarm: NodeAlarm): Term => termMap({...alarm, type: '
 export const toAlarmTuple = ({node, resource}: NodeAlarm): Term =>
   new Tuple(['resource_limit', resource, node].map(atom))
 
-/**
- * Converts a listener to RabbitMQ's `listener` record. The host name and the options are empty, since the API does not
- * report all of them.
- */
+/** Builds RabbitMQ's `listener` record, without the host name and options, which the API does not fully report. */
 export const toListenerTuple = ({node, protocol, ip_address, port}: Listener): Term =>
   new Tuple([atom('listener'), atom(node), atom(protocol), [], parseAddress(ip_address), port, []])
 

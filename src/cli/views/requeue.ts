@@ -7,8 +7,7 @@ import type {ResourceRef} from '../../operations/state/counts.js'
 import {fromJson} from '../../output/columns.js'
 
 /**
- * Formats how many messages `requeue_messages` has returned to each queue of origin and how many remain in `source`, as
- * text, as an object and as rows.
+ * Formats how many messages have returned to each origin, and how many remain in `source`.
  *
  * @param isLimited whether messages were left out, because of `--count` or because the queue withholds them
  */
@@ -27,20 +26,15 @@ export function formatRequeueResult(source: ResourceRef, {result, requeued}: Req
   }
 }
 
-/**
- * Returns a heading and a line for each queue that message headers name as their origin, but that does not dead-letter to
- * `source`. Headers can be forged, so the user must confirm requeueing to these queues.
- */
+/** Lists the origins that do not dead-letter to `source`. Headers can be forged, so the user must confirm them. */
 export const describeUntrusted = (source: string, queues: readonly string[]): string[] => [
   `Headers, which a publisher can forge, name queues that do not dead-letter to '${source}':`,
   ...queues.toSorted().map((name) => `  ${name}`),
 ]
 
 /**
- * Creates the error for the messages that `requeue_messages` has left in the source queue. There are two causes:
- * - Their headers name no usable queue of origin. The exit code is 3.
- * - Their headers may be forged, and the user has not confirmed the queue of origin with --yes. The exit code is 2 if
- *   no message was moved or republished to the source, otherwise 3.
+ * Creates the error (3) for messages whose origin is unusable or unconfirmed. In the second case, the exit code is 2 if
+ * no message was moved or republished to the source.
  */
 export function createRemainderError(
   client: HttpClient,

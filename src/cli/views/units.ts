@@ -15,7 +15,6 @@ const bytesByUnit = new Map<string, number>([
   ...toPowers(1024, letters, ['i', 'ib']),
 ])
 
-/** Returns the number of bytes in a unit, or `undefined` for an unknown unit. */
 export const getUnitBytes = (name: string): number | undefined => bytesByUnit.get(name.toLowerCase())
 
 export const isUnit = (name: string) => getUnitBytes(name) !== undefined
@@ -26,9 +25,6 @@ export function convertBytes(bytes: number, unit: string): number | Float {
   return unitBytes === 1 ? bytes : new Float(Number((bytes / unitBytes).toFixed(4)))
 }
 
-/**
- * Formats a size in the unit of --unit, spelt as the user wrote it. Returns `(not available)` if the size is absent or
- * a string, which is how the API reports an unknown size.
- */
+/** Formats a size in the unit of --unit, spelt as the user wrote it. The API reports an unknown size as a string. */
 export const formatBytes = (bytes: number | string | undefined, unit: string) =>
   typeof bytes === 'number' ? `${formatNumberTerm(convertBytes(bytes, unit))} ${unit}` : '(not available)'

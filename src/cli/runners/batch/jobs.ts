@@ -36,9 +36,7 @@ export class BatchJob {
   constructor(
     readonly line: number,
     public access: LineAccess,
-    /**
-     * Whether the command writes with a `perform` method, as an `ActionCommand` does. Its stdout only confirms the change.
-     */
+    /** Whether the command writes with a `perform` method, so that its stdout only confirms the change. */
     readonly isChange: boolean,
     scope: Scope,
   ) {
@@ -85,11 +83,7 @@ const waitingNotice = 'Waiting for the running commands. Interrupt again to exit
 /** Flags that a line of a batch cannot change. */
 const batchWideFlags = [...Object.keys(connectionFlags), 'script-name', 'aliases-file']
 
-/**
- * Parses a line of a batch like a command line, and validates it without contacting the broker.
- *
- * @throws ToolError
- */
+/** Parses and validates a line without contacting the broker. */
 async function prepareJob({number, argv}: BatchLine, batch: BatchContext): Promise<BatchJob> {
   const {context, parent, inherited} = batch
   const unparsed = await findCommand(context, await parseCommandLine(argv), batch.invocation)
@@ -122,7 +116,6 @@ async function prepareJob({number, argv}: BatchLine, batch: BatchContext): Promi
   return new BatchJob(number, access, isChange, scope)
 }
 
-/** Passes -q and -s of the batch on to a command. */
 function withQuiet(invocation: CommandInvocation, batch: BatchContext): CommandInvocation {
   const options = new Map(invocation.options)
   for (const name of ['quiet', 'silent']) if (batch.invocation.options.has(name)) options.set(name, true)
@@ -139,11 +132,7 @@ export async function readBatch(io: Io, file: string): Promise<string> {
   }
 }
 
-/**
- * Parses and validates the text of a batch, and returns one job for each command.
- *
- * @throws ToolError (64) if any line is invalid. The message lists up to 20 invalid lines.
- */
+/** Returns one job for each command. @throws ToolError (64) that lists up to 20 invalid lines */
 export async function prepareJobs(text: string, batch: BatchContext): Promise<BatchJob[]> {
   const {lines, invalid} = splitBatch(text)
   const jobs: BatchJob[] = []

@@ -1,4 +1,3 @@
-/** A line of a batch with a command. */
 export interface BatchLine {
   number: number
   argv: string[]
@@ -23,10 +22,7 @@ export function splitBatch(text: string): {lines: BatchLine[]; invalid: InvalidL
   return {lines, invalid}
 }
 
-/**
- * Matches one part of a batch line: whitespace, quoted text, an escaped character, or plain text. An unclosed quote or a
- * final backslash matches alone.
- */
+/** Matches whitespace, quoted text, an escape or plain text. An unclosed quote or a final backslash matches alone. */
 const lexemePattern = /[ \t]+|'[^']*'|"(?:[^"\\]|\\.)*"|\\.|[^ \t'"\\]+|./gsu
 
 /** Splits a line as a shell would. @returns the arguments, or an error message */
@@ -36,7 +32,7 @@ function splitLine(line: string): string[] | string {
   return problem ?? args.map((lexemes) => lexemes.map(unquote).join(''))
 }
 
-/** Splits a batch line into arguments, up to a `#` comment. Each is a list of its quoted and plain parts: `a'b c'` has two. */
+/** Splits a line into arguments, up to a `#` comment. Each is a list of its parts: `a'b c'` has two. */
 function groupLexemes(line: string): string[][] {
   const args: string[][] = []
   let isInArg = false
@@ -52,13 +48,8 @@ function groupLexemes(line: string): string[][] {
   return args
 }
 
-/** Whether a part of an argument in a batch line (a match of `lexemePattern`) is neither quoted nor escaped. */
 const isBare = (lexeme: string) => !/^['"\\]/.test(lexeme)
 
-/**
- * Returns an error message if a part of a batch line is an unclosed quote or a trailing backslash, or has shell syntax that
- * `batch` does not expand, such as `$NAME` or `$(…)`.
- */
 function findLexemeProblem(lexeme: string): string | undefined {
   if (lexeme === "'" || lexeme === '"') return 'unterminated quote'
   if (lexeme === '\\') return describeShellSyntax('a trailing backslash')
@@ -68,10 +59,6 @@ function findLexemeProblem(lexeme: string): string | undefined {
   return /\$\(|`/.test(unescaped) ? describeShellSyntax('command substitution') : undefined
 }
 
-/**
- * Returns an error message if an argument has a shell operator (see `operatorPattern`). Quoted text is never an
- * operator.
- */
 function findOperatorProblem(lexemes: readonly string[]): string | undefined {
   const masked = lexemes.map((lexeme) => (isBare(lexeme) ? lexeme : 'x')).join('')
   const operator = operatorPattern.exec(masked)?.[0]

@@ -23,10 +23,7 @@ export class BatchPrinter {
   constructor(
     readonly jobs: readonly BatchJob[],
     readonly io: Io,
-    /**
-     * Whether to omit the confirmations of successful changes, such as `Adding vhost "orders" ...`. See
-     * `BatchJob.isChange`.
-     */
+    /** Whether to omit the confirmations of successful changes, such as `Adding vhost "orders" ...`. */
     readonly isBrief = false,
   ) {}
 
@@ -37,7 +34,6 @@ export class BatchPrinter {
     setImmediate(() => this.#flushFinished())
   }
 
-  /** Prints the pending output of finished batch lines in order, stopping at the first line that has not finished. */
   #flushFinished(): void {
     this.#isDue = false
     for (let job = this.jobs[this.#next]; job?.exitCode !== undefined; job = this.jobs[++this.#next]) this.#print(job)
@@ -71,11 +67,7 @@ export class BatchPrinter {
   }
 }
 
-/**
- * Creates the error that lists the lines of a batch by their outcome; `undefined` if all succeeded.
- *
- * @param cause why the batch ended early, if not because a line failed
- */
+/** Returns the error that lists the lines by outcome, unless all succeeded. `cause` says why the batch ended early. */
 export function summarizeFailures(jobs: readonly BatchJob[], cause?: string): ToolError | undefined {
   if (jobs.every(({outcome}) => outcome === 'done')) return undefined
   const groups = groupBy(jobs, ({outcome}) => outcome)

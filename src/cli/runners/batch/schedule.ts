@@ -1,16 +1,12 @@
 import {isConflicting, type LineAccess} from './conflicts.js'
 
 export interface Schedule {
-  /** How many lines of the batch may run at the same time. */
   parallel: number
   /** Called before each line of the batch starts. Once it returns false, no more lines start. */
   mayStart: () => boolean
 }
 
-/**
- * Starts the lines of a batch in order, up to `parallel` at a time, and waits until all have ended. A line that
- * conflicts with a running line (see `isConflicting`) waits for that line to end.
- */
+/** Starts the lines in order, each once no running line conflicts with it, and waits until all have ended. */
 export async function runAll<J extends {access: LineAccess}>(
   jobs: readonly J[],
   {parallel, mayStart}: Schedule,

@@ -42,10 +42,7 @@ const singleClusterFlags = [
   'output-file',
 ] as const
 
-/**
- * Gives all clusters the same standard input, which is read when the first one needs it. On a terminal they get empty input,
- * because their prompts would be mixed up.
- */
+/** Gives all clusters the same standard input. On a terminal it is empty, because their prompts would be mixed up. */
 function shareStdin(io: Io): () => Readable {
   let bytes: Promise<Buffer> | undefined
   async function* read() {
@@ -61,10 +58,7 @@ class ClusterRun {
   readonly command: Runnable
   /** The exit code; `undefined` until the command has ended. */
   exitCode: number | undefined
-  /**
-   * For a list command: the objects fetched from this cluster, each with a `profile` field, to be merged with the other
-   * clusters'.
-   */
+  /** For a list command: the objects of this cluster, each with a `profile` field. */
   items: object[] = []
   readonly #invocation: CommandInvocation
 
@@ -92,12 +86,7 @@ class ClusterRun {
     await capture.context.shutdown.cleanUp()
   }
 
-  /**
-   * Checks that `via_always` does not hand the command to the node's CLI tool, whose output could not be merged with that of
-   * the other clusters.
-   *
-   * @throws ConfigError (78)
-   */
+  /** The output of the node's CLI tool could not be merged with that of the other clusters. */
   async #assertUsesApi(): Promise<void> {
     const {command, options} = this.#invocation
     if (command.entry.isExtension) return
@@ -110,9 +99,8 @@ class ClusterRun {
 /**
  * Runs a command line on several clusters, each with its own URL and credentials.
  *
- * @throws UsageError for a command or flag that needs a single cluster
- * @throws ToolError (2) for a change without --yes
- * @throws the error from `summarize` unless the command succeeds on every cluster
+ * @throws UsageError for a command or flag that needs a single cluster; ToolError (2) for a change without --yes; the
+ *   error of `summarize` unless the command succeeds on every cluster
  */
 export async function runFleet({invocation, context}: Scope): Promise<void> {
   const {io, env} = context
@@ -161,7 +149,6 @@ function describeInterruption(runs: readonly ClusterRun[]): string {
   return `Interrupted. Done: ${profiles.join(', ') || 'none'}.`
 }
 
-/** Runs the command on all clusters. After a signal, it starts on no further cluster. */
 async function runAll({io, signal}: Context, runs: readonly ClusterRun[]): Promise<void> {
   const describe = () => `${runs.filter(hasEnded).length} of ${pluralize(runs.length, 'cluster')} responded`
   await io.withProgress({kind: 'work', describe}, () =>
@@ -186,7 +173,6 @@ async function printAll(context: Context, runs: readonly ClusterRun[], format?: 
     }
 }
 
-/** Prints what each cluster's command has written to stderr, with the name of its profile before each line. */
 function printErrors(io: Io, runs: readonly ClusterRun[]): void {
   for (const {profile, capture} of runs)
     for (const line of capture.stderr.replaceAll(/^Error:(\n| )/gm, '').split('\n'))
@@ -204,13 +190,7 @@ async function toResult(output: Buffer): Promise<Json> {
   return text === '' ? null : ((await parse(text).catch(() => text)) as Json)
 }
 
-/**
- * Returns the overall error of a command that ran on several clusters; `undefined` if it succeeded on all. The exit
- * code is the first of these that applies:
- * - the clusters' own exit code, if it is the same for all
- * - 2, if each cluster either succeeded or only reported differences, as `diff` does
- * - 3 (partial failure)
- */
+/** The exit code is that of the clusters if all agree, 2 if some only reported differences, and otherwise 3. */
 function summarize(runs: readonly ClusterRun[]): ToolError | undefined {
   const codes = new Set(runs.map(({exitCode = 0}) => exitCode))
   const [first = 0] = codes
@@ -225,12 +205,7 @@ function summarize(runs: readonly ClusterRun[]): ToolError | undefined {
   return new ToolError(text, toExitName(exitCode), {exitCode})
 }
 
-/**
- * Finds the profiles that patterns match, in the order of the config file. A pattern that starts with `!` excludes
- * profiles. If every pattern is an exclusion, all other profiles are selected.
- *
- * @throws ConfigError (78) if no profile is selected, or if any pattern matches no profile
- */
+/** Returns the matching profiles in the order of the config file. A pattern that starts with `!` excludes profiles. */
 async function matchProfiles(requested: readonly string[], context: Context, config?: string): Promise<string[]> {
   const profiles = await readProfiles({config}, context)
   const known = [...profiles.tables.keys()]

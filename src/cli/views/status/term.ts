@@ -7,10 +7,7 @@ import {toMemoryMap, toMemoryProplist} from '../memory.js'
 import {toAlarmMap, toAlarmTuple, toListenerTuple, toProplist} from '../report_terms.js'
 import type {StatusValues} from './values.js'
 
-/**
- * Converts the status of a node for JSON and YAML, with rabbitmqctl's key names. Except for `tags`, the top-level keys
- * are the same for every broker version.
- */
+/** The status for JSON and YAML, with rabbitmqctl's keys. Only the top-level key `tags` depends on the version. */
 export function toStatusObject(values: StatusValues, isPlain: boolean): Term {
   const {os_pid, config_files = null, log_files = null, db_dir, run_queue, net_ticktime, proc_total} = values.node
   const {proc_used, mem_limit, mem_calculation_strategy, disk_free, disk_free_limit, memory} = values.node

@@ -11,10 +11,7 @@ import {isCoreApplication} from '../../../model/erlang_applications.js'
 import {findCurrentWatermark} from '../../../model/memory_watermark.js'
 import {sortListeners} from '../listeners.js'
 
-/**
- * The number of file descriptors that RabbitMQ subtracts from the operating system's limit to get its own. If the system
- * allows 20000, `rabbitmqctl status` prints a limit of 19903.
- */
+/** RabbitMQ subtracts this from the system's limit: if that is 20000, `rabbitmqctl status` prints 19903. */
 const reservedFileDescriptors = 97
 
 export type StatusValues = ReturnType<typeof toStatusValues>
@@ -48,9 +45,8 @@ export function toStatusValues({node, overview, environment, connections, vhosts
     raftDirectory: raftDirectory && `${raftDirectory}/${node.name}`,
     uptime: node.uptime === undefined ? undefined : Math.trunc(node.uptime / 1000),
     /**
-     * Whether the node is in maintenance mode. Before 3.11.19 and 3.12.1 the API does not report this. The value is then
-     * false for the serving node, because maintenance mode would have closed its HTTP listener, and `undefined` for other
-     * nodes.
+     * Before 3.11.19 and 3.12.1 the API does not report this. It is then known only for the serving node, because
+     * maintenance mode would have closed its HTTP listener.
      */
     isUnderMaintenance: node.being_drained ?? (ownOverview ? false : undefined),
     plugins: applicationNames?.filter((name) => !isCoreApplication(name, version)).sort(compareBytes),
@@ -70,10 +66,7 @@ function findWatermark(settings: Term, {mem_limit: limit}: NodeDetails) {
   return typeof limit === 'number' ? findCurrentWatermark({watermark, totalOverride}, limit, totalmem()) : undefined
 }
 
-/**
- * Derives the file descriptor and socket figures of `status`. `total_used` stays unknown, because the API reports the
- * operating system's count of open files, whereas rabbitmqctl prints the count that RabbitMQ keeps itself.
- */
+/** `total_used` stays unknown: the API reports the operating system's count, but rabbitmqctl RabbitMQ's own. */
 function getFileDescriptors({fd_total, sockets_total, sockets_used}: NodeDetails, showsSockets: boolean) {
   const limit = fd_total === undefined ? undefined : fd_total - reservedFileDescriptors
   const matchesSocketLimit = limit !== undefined && Math.trunc(limit * 0.9) - 2 === sockets_total
