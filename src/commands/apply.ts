@@ -67,20 +67,14 @@ export default class Apply extends MultiStepCommand<typeof Apply> {
     return {context: this.context, access, vhost: this.explicitVhost, defaultVhost: vhost, overrides}
   }
 
-  /**
-   * Compares the definitions files with the broker. The files are loaded only once, because PlanRunner may call this again,
-   * and standard input cannot be read twice.
-   */
+  /** The files are loaded only once, because PlanRunner may call this again, and stdin cannot be read twice. */
   async #compare(options: AnalysisOptions) {
     const scope = toScopeOptions(this.flags)
     this.#desired ??= await loadDesiredState(this.args.file ?? [], {...this.#loadOptions, filter: scope.filter})
     return compareWithBroker(this.client, this.#desired, {...scope, ...options})
   }
 
-  /**
-   * Implements --abort: rolls back the replacements of queues and exchanges that an interrupted `apply --replace` has left
-   * unfinished. Covers the objects in the definitions files or, without files, all in --vhost or in the cluster.
-   */
+  /** Rolls back the unfinished replacements in the files or, without files, all in --vhost or in the cluster. */
   async #abort() {
     const {file: files} = this.args
     const options = {...this.#loadOptions, filter: new ItemFilter(['queues,exchanges'])}

@@ -6,10 +6,7 @@ import * as users from '../client/api/users/index.js'
 import {ToolError} from '../lib/errors.js'
 import {readPassword} from '../output/prompt.js'
 
-/**
- * The broker's reason for rejecting a blank password. It is hard-coded, because the API does not say why it rejects
- * credentials.
- */
+/** The broker's reason is hard-coded, because the API does not say why it rejects credentials. */
 const blankPasswordReason =
   'attempted to log in with a blank password, which is prohibited by the internal authN backend. To use TLS/x509 certificate-based authentication, see the rabbitmq_auth_mechanism_ssl plugin and configure the client to use the EXTERNAL authentication mechanism. Alternatively change the password for the user to be non-blank.'
 

@@ -29,10 +29,6 @@ export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   static override flags = timeout
   static override effect = 'read' as const
 
-  /**
-   * The partial command or option name to complete (`prefix`), and the group of commands to search (`topic`), such as
-   * `diagnostics`.
-   */
   get #query(): {topic: string; prefix: string} {
     const {tool, topic} = this.invocation
     const args = this.args.prefix

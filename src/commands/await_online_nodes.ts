@@ -16,7 +16,7 @@ export default class AwaitOnlineNodes extends WaitCommand<typeof AwaitOnlineNode
   static override flags = timeout
   static override defaultTimeout = 300
 
-  /** The number of nodes to wait for. As in rabbitmqctl, only the leading digits of the argument count. */
+  /** As in rabbitmqctl, only the leading digits of the argument count. */
   get #count() {
     return Number.parseInt(/^[-+]?\d+/.exec(this.args.count)?.[0] ?? '', 10)
   }

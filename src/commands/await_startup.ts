@@ -21,18 +21,14 @@ export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   #blocker: string | undefined
 
   /**
-   * Accepts `--timeout 0`, with which the command checks once, and an unreachable API, for which it waits. If rmqctl is
-   * called as rabbitmqctl with `via = "local"`, the real rabbitmqctl waits instead. Waiting for the API would hang a
-   * script that enables the management plugin after `await_startup`.
+   * Accepts `--timeout 0` and an unreachable API. In compatibility mode with `via = "local"`, the real rabbitmqctl
+   * waits instead. Waiting for the API would hang a script that enables the management plugin after `await_startup`.
    */
   protected override async assertCanStart(contactsApi: boolean) {
     if (contactsApi && this.hidesLocalTool) await this.via.assertApiResponds()
   }
 
-  /**
-   * If several URLs are configured, prefers the URL of the node that --node names. Whether that node exists is checked
-   * later, in `perform`, because the broker may not respond yet.
-   */
+  /** Only prefers the node's URL. `perform` checks that the node exists, because the broker may not respond yet. */
   protected override verifyNode({name}: TargetNode) {
     return this.connection.preferNode(name)
   }

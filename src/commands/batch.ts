@@ -57,10 +57,7 @@ export default class Batch extends ApiCommand<typeof Batch> {
     return `${codes.length} of ${pluralize(this.#jobs.length, 'command')} done${failed > 0 ? `, ${failed} failed` : ''}`
   }
 
-  /**
-   * Does nothing: the commands of a batch are not previewed, because each may depend on the changes of earlier ones. A dry
-   * run only validates them, in `prepare`.
-   */
+  /** A dry run only validates the commands, in `prepare`, because each may depend on the changes of earlier ones. */
   protected override async preview() {}
 
   protected override async work() {
@@ -88,7 +85,6 @@ export default class Batch extends ApiCommand<typeof Batch> {
     if (failure) throw this.client.login.isRefused ? new LoginRefused(failure.message) : failure
   }
 
-  /** Prints the remaining output of the commands and, after a signal, how far the batch has got. */
   async #report(printer: BatchPrinter): Promise<void> {
     if (this.flags.formatter === undefined) printer.flushAll()
     else await this.printer.printRedactedRows(this.#jobs.map(toJobRow))

@@ -25,9 +25,8 @@ const fail = (summary: string): CheckResult => ({
 })
 
 /**
- * Whether `queue` is a classic queue that may be unresponsive. One unresponsive queue blocks the listing of current
- * counts for all queues, so rmqctl falls back to the statistics. Before 3.13.1, the API cannot query a single classic
- * queue, so every classic queue in that listing is a suspect.
+ * One unresponsive queue blocks the listing of current counts for all queues. Before 3.13.1, the API cannot query a
+ * single classic queue, so every classic queue in that listing is a suspect.
  */
 const mayBeUnresponsive = (queue: Queue) => queue.type === 'classic' && queue[countsFromStatistics] === 'blocked'
 
@@ -72,10 +71,7 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     this.#warning = parseLimits(warnMin, warnMax)
   }
 
-  /**
-   * How long `rmqctl await check_queue` requires the check to keep passing: 6 seconds if a critical condition compares a
-   * number, since a quorum queue reports its counts only every five seconds.
-   */
+  /** A condition on a number must hold for longer than the tick of a quorum queue. */
   override get stableSeconds() {
     return this.#critical.conditions.some(({isNumeric}) => isNumeric) ? 6 : 0
   }
@@ -119,13 +115,7 @@ function parseLimits(min: string[] = [], max: string[] = [], conditions: string[
   return parseSelection({where: texts}, queueColumns, 'name')
 }
 
-/**
- * Returns the Nagios performance data of `check_queue`: the message counts, and each column that a warning or critical
- * condition compares with a number.
- *
- * @param queue the checked queue, with the fields that the conditions read
- * @param totals the same queue with its message counts, or `undefined` if they are unknown
- */
+/** @param totals `queue` with its message counts, or `undefined` if they are unknown */
 function toQueueMetrics(queue: Queue, totals: Queue | undefined, warning: Selection, critical: Selection): Metric[] {
   const values = new Map<string, Metric['value']>()
   for (const column of totalFields) values.set(column, totals ? countOf(totals, column) : 'unknown')

@@ -71,7 +71,6 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
       throw new UsageError(`unknown RabbitMQ version ${version}. Known series: ${formatList(knownSeries)}.`)
   }
 
-  /** Returns `local`, which runs the command without connecting to a broker, if --file supplies the definitions to check. */
   protected override async route() {
     return this.flags.file === undefined ? super.route() : 'local'
   }
@@ -122,10 +121,6 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
     return {cluster: file, upgrade, findings: runUpgradeRules({...state, ...upgrade})}
   }
 
-  /**
-   * Returns a line that suggests `check_upgrade NEWEST_VERSION`. Returns none if the user has named a version, or if the
-   * newest is at most one upgrade away from the version `from`.
-   */
   #formatFullPathAdvice(from: string): string[] {
     const newest = String(knownSeries.at(-1))
     const isFullPath = this.args.version !== undefined || (findUpgradePath(from, newest) ?? []).length < 2
@@ -149,10 +144,6 @@ async function readFile(context: Context, file: string, access: AccessOptions): 
   }
 }
 
-/**
- * Formats the heading of `check_upgrade`, such as `prod · RabbitMQ 4.0.5 → 4.3 · via 4.2`, where 4.2 is a required
- * intermediate version.
- */
 function formatHeading(cluster: string, {from, to, path}: Upgrade): string {
   const between = path?.slice(0, -1) ?? []
   const versions = path?.length === 0 ? from : `${from} → ${to}`

@@ -10,21 +10,13 @@ import {ConnectionNotFound} from '../client/broker_errors.js'
 import type {HttpClient} from '../client/http/client.js'
 import {ToolError} from '../lib/errors.js'
 
-/**
- * Matches an Erlang pid such as `<rabbit@mq1.1700000000.812.0>`, which rabbitmqctl prints, and which names the broker's
- * internal connections.
- */
+/** Matches a pid, such as `<rabbit@mq1.17.812.0>`, which rabbitmqctl prints and which names internal connections. */
 const pidPattern = /^<.*>$/s
 
-/**
- * Matches a full connection name, such as `10.0.0.5:50123 -> 10.0.0.1:5672`, or an Erlang pid, but not a client's address
- * alone.
- */
+/** Matches a full name, such as `10.0.0.5:50123 -> 10.0.0.1:5672`, or a pid, but not a client's address alone. */
 const fullNamePattern = /->|^</
 
-/**
- * Matches the dash that ends an unquoted `10.0.0.5:50123->10.0.0.1:5672` after the shell has taken `>` for a redirection.
- */
+/** Matches the dash that ends an unquoted connection name after the shell has taken `>` for a redirection. */
 const truncationPattern = /(?<=:\d+)-$/
 
 export default class CloseConnection extends RemovalCommand<typeof CloseConnection, connections.Connection> {
@@ -48,10 +40,7 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
     }),
     explanation: Args.string({required: true, description: 'Reason to send to the client'}),
   }
-  /**
-   * The flags --match, --where and --yes. There is no --if-exists, because a connection that is not found may still exist:
-   * the API lists a new one only after a delay.
-   */
+  /** There is no --if-exists, because the API lists a new connection only after a delay, so it may still exist. */
   static override flags = bulkFlags
   static override errorTexts: ErrorTexts = {
     ConnectionNotFound: (name) => ({
@@ -95,12 +84,7 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
     }
   }
 
-  /**
-   * Treats the command's argument as a client address, such as `10.0.0.5:50123`, or a client-provided name. Returns the
-   * full name of the matching connection, if any.
-   *
-   * @throws ToolError (65) if the client has several connections
-   */
+  /** Returns the full name of the connection that has the argument as its client address or client-provided name. */
   async #findByClient(): Promise<string | undefined> {
     const client = this.args.name.replace(truncationPattern, '')
     const [first, ...others] = await connections.findByClient(this.client, client)

@@ -76,10 +76,7 @@ export default class ConvertQueues extends MultiStepCommand<typeof ConvertQueues
       throw new UsageError('--all-vhosts does not accept queue names: use --match')
   }
 
-  /**
-   * What planning a conversion requires: a broker that supports quorum queues, the `policymaker` tag and management
-   * statistics. --abort requires none of them. The requirements for replacing each queue are checked later, with the plan.
-   */
+  /** These are the requirements of planning. Those of replacing each queue are checked later, with the plan. */
   protected override get requirements(): Requirements | undefined {
     const purpose = 'convert queues'
     return this.flags.abort

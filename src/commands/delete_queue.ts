@@ -15,10 +15,7 @@ import type {HttpClient} from '../client/http/client.js'
 import {HttpError, NoSuchObject, ToolError, UsageError} from '../lib/errors.js'
 import {QueueUnavailable} from '../model/queue_counts.js'
 
-/**
- * The texts for --if-empty and --if-unused: the phrase in the banner, the equivalent --where filter, rabbitmqctl's error
- * before 3.12.5, and the reason for skipping a queue.
- */
+/** `error` is rabbitmqctl's text before 3.12.5, and `filter` the equivalent for --where. */
 const conditionTexts = {
   'if-empty': {
     banner: 'if queue is empty',
@@ -34,15 +31,6 @@ const conditionTexts = {
   },
 }
 
-/**
- * Deletes one queue, or all that match. With a name, `perform` counts the ready messages, and `queues.remove` checks
- * --if-empty and --if-unused and sends `DELETE /api/queues/VHOST/NAME`. Outside compatibility mode, a quorum queue with
- * either flag goes to `removeQuorumQueue` first. With --if-exists, `ApiCommand.run` turns the error for a missing queue
- * into success.
- *
- * With --match or --where, `BulkRemoval` lists the matching queues. With --yes, it calls `#removeSelected` for each one
- * that still matches.
- */
 export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queues.Queue> {
   static override summary = 'Delete a queue'
   static override usage = 'delete_queue [--vhost <vhost>] <queue_name> [--if-empty|-e] [--if-unused|-u] [--force]'
@@ -100,10 +88,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     }
   }
 
-  /**
-   * Deletes the named queue, and returns the number of its ready messages, if known. Like rabbitmqctl, returns 0 for a
-   * stream.
-   */
+  /** Returns the number of ready messages, if known. Like rabbitmqctl, it returns 0 for a stream. */
   async #removeCounted(vhost: string, name: string) {
     session.assertNoNewline(name)
     const queue = await queues.get(this.client, vhost, name, ['messages_ready'])
@@ -142,10 +127,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     return error
   }
 
-  /**
-   * Converts --if-empty and --if-unused to --where conditions for a bulk deletion. There, --if-empty also counts
-   * unacknowledged messages, and both flags work for every queue type.
-   */
+  /** In a bulk deletion, --if-empty also counts unacknowledged messages, and both flags work for every queue type. */
   protected override impliedConditions() {
     return this.#conditions.map((condition) => conditionTexts[condition].filter)
   }
@@ -156,10 +138,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     )
   }
 
-  /**
-   * Deletes a queue that --match or --where has selected. If it was selected for having no messages or no consumers, the
-   * DELETE carries `if-empty` or `if-unused`, but only for a classic queue: other types do not support them.
-   */
+  /** Only classic queues support `if-empty` and `if-unused`. */
   async #removeSelected({name, type}: queues.Queue, client: HttpClient) {
     const conditions: queues.DeleteCondition[] = []
     if (this.#selectsZeroIn('messages', 'messages_ready')) conditions.push('if-empty')

@@ -47,7 +47,7 @@ export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.
     return `Deleting user "${this.args.username}" ...`
   }
 
-  /** Deletes the user. As in rabbitmqctl, an unknown user is not an error from 3.12 on. */
+  /** As in rabbitmqctl, an unknown user is not an error from 3.12 on. */
   protected override async perform() {
     await this.node.prefetch()
     try {

@@ -61,10 +61,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
     return to === undefined ? super.resolveSettings() : resolveDestination(to, this.flags, this.context)
   }
 
-  /**
-   * Compares the definitions files, or the cluster of --from, with the connected cluster. With --from, objects that exist
-   * only on the connected cluster are shown too.
-   */
+  /** With --from, objects that exist only on the connected cluster are shown too. */
   async #compare(): Promise<Comparison> {
     const {flags, client, explicitVhost} = this
     const {file: files = []} = this.args

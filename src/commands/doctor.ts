@@ -128,10 +128,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     return checks
   }
 
-  /**
-   * Runs `healthRules` on the cluster, and returns the problems found and what could not be checked for lack of permissions
-   * (`hidden`). Only --vhost limits this to one virtual host; the default virtual host of a profile does not.
-   */
+  /** Only --vhost limits the checks to one virtual host; the default virtual host of a profile does not. */
   async #checkCluster(settings: Settings): Promise<{findings: Finding[]; hidden: string[]}> {
     const client = connect(this.io, settings)
     try {
@@ -182,12 +179,6 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
   }
 }
 
-/**
- * Fails the command if `doctor` has found an error.
- *
- * @throws ToolError (69) if a test of the connection has failed (`failures`), or a problem of the cluster (`findings`)
- *   has the severity `error`; (77) if all `failures` are due to denied access
- */
 function assertHealthy(failures: readonly Check[], findings: readonly Finding[]): void {
   const errorCount = findings.filter(isError).length
   if (failures.length > 0) {
@@ -201,11 +192,7 @@ function assertHealthy(failures: readonly Check[], findings: readonly Finding[])
   if (errorCount > 0) throw new ToolError(`${pluralize(errorCount, 'error')} found.`, 'unavailable')
 }
 
-/**
- * Runs `healthRules`, and the rules that detect the temporary policies and messages left by an interrupted rmqctl command,
- * on a Snapshot of the broker's objects. The result holds no reference to the snapshot, so that the snapshot can be
- * garbage-collected.
- */
+/** The result holds no reference to the snapshot, so that the snapshot can be garbage-collected. */
 async function checkSnapshot(client: HttpClient, snapshot: Snapshot, vhost: string | undefined, ignores: IgnoreTest) {
   const cluster = new ClusterView(snapshot)
   // Another rmqctl may be moving messages at this moment.
@@ -242,9 +229,6 @@ const toFindingRow = (finding: Finding): Row => ({
   severity: finding.severity,
 })
 
-/**
- * Formats the results of the connection and config file tests, grouped by API URL. Passed tests appear only with `showsAll`.
- */
 function describeChecks(stdout: Output, checks: readonly Check[], showsAll: boolean): string[] {
   const color = stdout.hasColor ? colorizeCell : (text: string) => text
   const visible = checks.filter(({status}) => showsAll || status !== 'ok')

@@ -51,8 +51,8 @@ export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatur
   }
 
   /**
-   * Enables all stable feature flags. During an upgrade, an old node does not know the flags of a new node, so there may be
-   * none to enable. The command then succeeds, like rabbitmqctl, but warns about the mixed versions.
+   * During an upgrade, an old node does not know the flags of a new node, so there may be none to enable. The command
+   * then succeeds, like rabbitmqctl, but warns about the mixed versions.
    */
   async #enableAll() {
     const enabled = await features.enableAllFlags(this.client)

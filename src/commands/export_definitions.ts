@@ -65,10 +65,7 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
     if (path !== '-' && !this.invocation.tool.isCompatibilityMode) assertWritableFile(path)
   }
 
-  /**
-   * Exports the definitions. Only --vhost narrows them, because a default virtual host from the settings must not shrink a
-   * backup.
-   */
+  /** Only --vhost narrows the export, because a default virtual host from the settings must not shrink a backup. */
   protected override async work() {
     const {file_path: path} = this.args
     const exported = await definitions.exportAll(this.client, this.explicitVhost)

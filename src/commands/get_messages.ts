@@ -155,11 +155,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       )
   }
 
-  /**
-   * Warns if fetching will delay messages, and of the delayed messages that a removal or a backup omits.
-   *
-   * @throws ToolError (2) if reading messages before their removal would delay them, so that others would be removed
-   */
+  /** @throws ToolError (2) if a peek before a removal would delay the messages, so that others would be removed */
   async #checkRetryDelay(queue: queues.Queue, plan: PeekPlan): Promise<void> {
     const {count, 'allow-data-loss': isLossAllowed} = this.flags
     const isRemoval = this.#ackMode !== 'keep'
@@ -180,7 +176,6 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     return this.flags.reject ? 'reject' : 'keep'
   }
 
-  /** Reads the definition of the queue. @throws ToolError if the queue is missing, is down or is a stream */
   async #getQueue() {
     const {vhost} = this.flags
     const name = this.args.queue
@@ -200,11 +195,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     return Number(queue?.messages_ready) > count
   }
 
-  /**
-   * Fetches and requeues messages, and prints them or writes them to --output-file.
-   *
-   * @returns the number of messages that were queued behind the last one fetched
-   */
+  /** Peeks at messages, and returns the number that were queued behind the last one fetched. */
   async #inspect(queue: queues.Queue, {plan, peek, count}: Reading): Promise<number | undefined> {
     const {truncate} = this.flags
     // The response may be the only copy of a message that is at the delivery limit.
@@ -258,11 +249,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     return ['text', 'table', 'json_stream'].includes(this.#format)
   }
 
-  /**
-   * Removes or rejects messages, and prints them or writes them to --output-file.
-   *
-   * @returns the number of ready messages that remain in the queue, if known
-   */
+  /** Removes or rejects messages, and returns the number of ready ones that remain, if known. */
   async #drain(client: HttpClient, ackMode: 'remove' | 'reject', reading: Reading): Promise<number | undefined> {
     const {vhost, 'allow-data-loss': isLossAllowed} = this.flags
     const isBackup = ackMode === 'remove' && this.#format.startsWith('json') && !isLossAllowed
@@ -284,10 +271,6 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   }
 }
 
-/**
- * Explains how fetching and requeueing more than `maxCount` messages could lose some, and suggests --count or
- * --allow-data-loss.
- */
 function describeCap({risk, maxCount}: PeekPlan): string {
   const advice = maxCount === 0 ? 'The limit is 0. To fetch them anyway,' : `Use --count ${maxCount} or less, or`
   return `${risk && describeRisk(risk)}. ${advice} add --allow-data-loss.`

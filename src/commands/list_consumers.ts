@@ -58,15 +58,13 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
     return withClientNames(this.client, items, ({channel_details: {connection_name: name}}) => name, vhost)
   }
 
-  /** Builds the row of a consumer. As in rabbitmqctl, the columns have a fixed order, whatever order is requested. */
+  /** As in rabbitmqctl, the columns have a fixed order, whatever order is requested. */
   protected override row(names: readonly string[], item: Consumer) {
     const ordered = Object.keys(this.query.columns).filter((name) => names.includes(name))
     return super.row(ordered, item)
   }
 
-  /**
-   * Groups the consumers by queue, because rabbitmqctl prints one sublist for each with the erlang and string formatters.
-   */
+  /** rabbitmqctl prints one sublist for each queue with the erlang and string formatters. */
   protected override groupOf({queue}: Consumer) {
     return queue.name
   }

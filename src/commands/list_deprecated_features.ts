@@ -29,10 +29,7 @@ export default class ListDeprecatedFeatures extends ListCommand<typeof ListDepre
     return features.listDeprecated(this.client, this.flags.used ? 'used' : 'all')
   }
 
-  /**
-   * Builds the row of a feature. Versions before 4.1 do not report its state, so that column is omitted there unless it is
-   * requested.
-   */
+  /** Versions before 4.1 do not report the state, so that column is omitted there unless it is requested. */
   protected override row(names: readonly string[], feature: Feature) {
     const hasExplicitColumns = this.args.column !== undefined && this.args.column.length > 0
     return super.row(hasExplicitColumns ? names : names.filter((name) => name in feature), feature)

@@ -68,10 +68,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
     return queues.withLeaders(this.client, withRates, requiredFields)
   }
 
-  /**
-   * Builds the row of a queue. rabbitmqctl leaves the message and consumer counts of an unavailable queue empty. On a
-   * terminal, those cells show the queue's state instead, such as `down`, unless `state` is among the columns.
-   */
+  /** rabbitmqctl leaves the counts of an unavailable queue empty. A terminal shows the queue's state instead. */
   protected override row(names: readonly string[], queue: queues.Queue): Row {
     let row = super.row(names, queue)
     // No other column is a map.

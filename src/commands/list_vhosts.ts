@@ -22,10 +22,7 @@ export default class ListVhosts extends ListCommand<typeof ListVhosts, Vhost> {
     return vhosts.list(this.client, requiredFields)
   }
 
-  /**
-   * Builds the row of a virtual host. As in rabbitmqctl, a column without a value is left out of both the row and the
-   * header.
-   */
+  /** As in rabbitmqctl, a column without a value is left out of both the row and the header. */
   protected override row(names: readonly string[], vhost: Vhost) {
     return super.row(names, vhost).filter(([, value]) => value !== null || this.printer.isPlain)
   }

@@ -15,10 +15,7 @@ export default class Ping extends StatusCommand<typeof Ping> {
   static override defaultTimeout = 60
   static override supportsNagios = true
 
-  /**
-   * Skips the usual early check that the node of --node is running. `work` checks that later, so that "Will ping …" is
-   * printed before any error.
-   */
+  /** `work` checks the node later, so that "Will ping …" is printed before any error. */
   protected override async assertNode() {}
 
   protected override banner() {

@@ -71,12 +71,7 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
   /** Does nothing, because `perform` reports an interruption with its own shutdown hook. */
   protected override reportInterruption() {}
 
-  /**
-   * In a dry run, checks that no queue to which the message would be routed is down. A real publish needs no such check,
-   * because the broker's response reveals a queue that is down.
-   *
-   * @throws QueueUnavailable
-   */
+  /** Only a dry run needs this check, because the response to a real publish reveals a queue that is down. */
   async #assertReceiversRun(message: Message) {
     const down = await findDownReceiver(this.client, this.flags.vhost, message)
     if (down?.isCertain) throw new QueueUnavailable(down.queue)
@@ -114,7 +109,6 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
     return (this.flags.concurrency ?? 1) > 1
   }
 
-  /** Starts to publish each message of the input, until one fails or the command is interrupted. */
   async #publishAll(publications: Publications, restorer: MessageRestorer): Promise<void> {
     for await (const {queue, line, total, ...message} of readInputMessages(this.io, this.args.payload, this.flags)) {
       this.#total = total
@@ -127,7 +121,6 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
     }
   }
 
-  /** Stops publishing after a signal, and reports which messages were published. */
   async #interrupt(publications: Publications, restorer: MessageRestorer): Promise<void> {
     const isSending = () => this.client.changes.inFlight.size > 0
     await publications.interrupt(isSending)
@@ -136,11 +129,6 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
     restorer.stop()
   }
 
-  /**
-   * Checks that the input was read and published without an error.
-   *
-   * @throws the first error. If it is a ToolError and other messages were published, the exit code becomes 3.
-   */
   #assertAllPublished(publications: Publications): void {
     const {errors, count, summary} = publications
     if (errors.length === 0) return
@@ -152,11 +140,6 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
     })
   }
 
-  /**
-   * Checks that every message has reached a queue.
-   *
-   * @throws ToolError (69) if all messages were unroutable, (3) if only some were
-   */
   #assertAllRouted({count}: Publications): void {
     if (this.#unroutableCount === 0) return
     const subject = count === 1 ? 'the message' : `${this.#unroutableCount} of ${count} messages`

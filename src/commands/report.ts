@@ -63,21 +63,13 @@ export default class Report extends StatusCommand<typeof Report> {
       throw new ToolError(`The report is incomplete. Failed sections: ${this.#failedCount}.`, 'partial')
   }
 
-  /**
-   * Whether the report fetches each list, such as the queues, once for the whole cluster instead of per virtual host. False
-   * for at most 8 virtual hosts (`names`), where it saves no time; for a large cluster, whose lists would not fit into
-   * memory together; and if the user cannot read every virtual host.
-   */
+  /** Cluster-wide lists save no time for few virtual hosts, and would not fit into memory for a large cluster. */
   async #prefersClusterWideLists(names: readonly string[]): Promise<boolean> {
     if (names.length <= concurrency || (await overview.isLarge(this.client, 'queues', 'exchanges'))) return false
     return (await listVhostsIfAllReadable(this.client)) !== undefined
   }
 
-  /**
-   * Runs one list command of the report, such as `list_queues`, with --all-vhosts, and returns `part` with the rows in
-   * `itemsByVhost`. Returns `part` unchanged if it is global or the command fails. The command is then run once for
-   * each virtual host.
-   */
+  /** Adds `itemsByVhost` to a part. If that fails, its command is later run once for each virtual host. */
   async #withItems(part: ReportPart, warnings: Set<string>): Promise<ReportPart> {
     if (part.isGlobal) return part
     const output = new DeferredOutput(this.context)
@@ -121,27 +113,18 @@ export default class Report extends StatusCommand<typeof Report> {
 
 /** A part of rabbitmqctl's report: a command, and the columns to list. */
 interface ReportPart {
-  /** The oclif ID of the command that prints this part of the report, such as `list_queues`. */
   id: string
   columns?: string[]
   /** Whether the command's output does not depend on the virtual host, as with `list_global_parameters`. */
   isGlobal?: boolean
-  /**
-   * The rows of this part's list command, such as `list_queues`, by virtual host. Set only if they were fetched in advance
-   * for the whole cluster.
-   */
+  /** The rows by virtual host, if they were fetched in advance for the whole cluster. */
   itemsByVhost?: ReadonlyMap<string | undefined, object[]>
 }
 
-/**
- * Formats the warning that the report omits the output of a command, entirely or for one virtual host.
- *
- * @param reason a sentence
- */
+/** @param reason a sentence */
 const formatOmissionWarning = ({id}: ReportPart, reason: string, vhost?: string) =>
   `Warning: the report omits ${id}${vhost === undefined ? '' : ` of vhost ${vhost}`}: ${reason}`
 
-/** The commands of the report that the management API cannot serve, and that need RabbitMQ's CLI tools on the node (--via). */
 const nodeToolParts: ReportPart[] = [{id: 'command_line_arguments'}, {id: 'os_env'}]
 
 const listNodeParts = (version: string): ReportPart[] => [

@@ -82,12 +82,7 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
     })
   }
 
-  /**
-   * Moves the messages of a dead-letter or error queue back to their original queues, which their headers name.
-   *
-   * @returns an error if messages remain in `source`, because their original queue is unknown or unsuitable, or the
-   *   user has not confirmed it
-   */
+  /** Returns an error if messages remain in `source`, because their origin is unknown, unsuitable or unconfirmed. */
   async #requeue(source: MoveSource) {
     const {vhost, count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed, yes} = this.flags
     const filter = this.#filter

@@ -33,10 +33,7 @@ export default class RestartVhost extends ApiCommand<typeof RestartVhost> {
     )
   }
 
-  /**
-   * Converts the error of starting a virtual host to rabbitmqctl's "Failed to start …". The missing space before `Reason` is
-   * copied from rabbitmqctl.
-   */
+  /** The missing space before `Reason` is copied from rabbitmqctl. */
   #toStartError(error: unknown): unknown {
     const isAbsent = error instanceof VhostNotFound
     if (!isAbsent && !HttpError.is(error, 400)) return error

@@ -98,10 +98,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     }
   }
 
-  /**
-   * Connects, but ignores the `timeout` and `node` settings. The timeout would otherwise limit the entire rolling
-   * restart, and the node that a profile or RABBITMQ_NODENAME names may be down.
-   */
+  /** Ignores `timeout`, which would limit the entire restart, and a configured `node`, which may be down. */
   protected override async prepare() {
     const {timeout: _timeout, node: _node, ...settings} = this.connection.settings
     this.connection.settings = settings
@@ -140,12 +137,6 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     return this.printer.formatterName === 'string'
   }
 
-  /**
-   * Plans the rolling restart.
-   *
-   * @throws NothingChanged (2) if another rolling restart is in progress, if planning times out, or if the plan has an unmet
-   *   precondition, an upgrade blocker or message loss without --allow-data-loss. Such a plan is printed first.
-   */
   async #plan(): Promise<RestartPlan> {
     const plan = await planRestart(this.client, this.#options).catch((error) => {
       if (error instanceof LeaseHeldError) throw new NothingChanged(`${error.message}.`)
@@ -159,11 +150,6 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
     throw new NothingChanged(`${summarize(refusals)}.`)
   }
 
-  /**
-   * Shows the plan of the rolling restart, and asks for confirmation unless --yes is given.
-   *
-   * @throws NothingChanged (2) if the user declines or cannot be prompted
-   */
   async #assertConfirmed(plan: RestartPlan): Promise<void> {
     const {io, flags} = this
     if (!flags.yes && !io.canPrompt) {
@@ -208,8 +194,5 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
   }
 }
 
-/**
- * Creates the error for a timeout while planning the restart. It suggests that a node is frozen, because a request that
- * involves all nodes would wait for such a node.
- */
+/** A timeout suggests a frozen node, because a request that involves all nodes would wait for it. */
 const frozenNodeError = ({message}: TimedOut) => new NothingChanged(`a node may be frozen, because ${message}`)

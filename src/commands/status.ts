@@ -34,10 +34,7 @@ export default class Status extends StatusCommand<typeof Status> {
     if (!isUnit(this.flags.unit)) throw this.#createUnitError('bytes, mb, mib, gb, gib, tb, tib')
   }
 
-  /**
-   * Rewords the error for an unknown --unit to match rabbitmqctl of the broker's version, which up to 3.12 lists only
-   * `bytes, mb, gb`. If the broker is unreachable, the wording of the newest version is used.
-   */
+  /** Up to 3.12, rabbitmqctl's error for an unknown --unit lists only `bytes, mb, gb`. */
   override async catch(error: Error) {
     const isUnknown = error instanceof UsageError && this.flags && !isUnit(this.flags.unit)
     const hasBinaryUnits = !isUnknown || (await this.#hasBinaryUnits().catch(() => true))

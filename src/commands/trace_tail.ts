@@ -133,7 +133,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     }
   }
 
-  /** Calls `ensureTracing`. With --enable, a signal has to wait for it, since tracing may then have to be turned off again. */
+  /** With --enable, a signal has to wait, since tracing may then have to be turned off again. */
   #ensureTracing(client: HttpClient): Promise<string> {
     const {vhost, enable} = this.flags
     const ensure = () => ensureTracing(client, vhost, enable)
@@ -167,12 +167,6 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     }
   }
 
-  /**
-   * If this command has to disable tracing when it ends, checks that the access token stays valid long enough for that (20
-   * seconds).
-   *
-   * @throws ToolError (77) if the token would expire before the command could disable tracing
-   */
   async #assertTimeToDisableTracing(tap: TapQueue): Promise<void> {
     if (tap.name.startsWith(autoDisableTapPrefix) && (await this.client.login.getRemainingMs()) < cleanupMs)
       throw new ToolError(`the token is about to expire: ${tokenAdvice}.`, 'noPermission')
@@ -184,11 +178,6 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     else this.io.logVerbatim(`${await stringify(event)}`)
   }
 
-  /**
-   * Checks that --count messages were traced, if that flag is given.
-   *
-   * @throws ToolError (75) if fewer messages than --count have arrived within `timeout` seconds
-   */
   #assertCountReached(remaining: number, timeout: number): void {
     const {count} = this.flags
     if (count === undefined || remaining <= 0) return

@@ -16,10 +16,7 @@ export default class Version extends ApiCommand<typeof Version> {
     await this.#printVersions({...this.#clientVersion, version}, node)
   }
 
-  /**
-   * Prints rmqctl's own version with a note, instead of failing, if the broker's version cannot be read. When rmqctl
-   * runs under the name of a RabbitMQ CLI tool, the command still fails.
-   */
+  /** If the broker's version cannot be read, prints only that of rmqctl. In compatibility mode, the command fails. */
   override async catch(error: Error) {
     const isUsage = error instanceof UsageError || !(error instanceof ToolError)
     if (isUsage || !this.avoidsVia) return super.catch(error)

@@ -42,10 +42,7 @@ export default class Wait extends ApiCommand<typeof Wait> {
     await super.prepare()
   }
 
-  /**
-   * If several URLs are configured, prefers the URL of the node that --node names. Whether that node exists is checked
-   * later, in `work`, because the broker may not respond yet.
-   */
+  /** Only prefers the node's URL. `work` checks that the node exists, because the broker may not respond yet. */
   protected override verifyNode({name}: TargetNode) {
     return this.connection.preferNode(name)
   }
@@ -64,10 +61,7 @@ export default class Wait extends ApiCommand<typeof Wait> {
       await this.printer.printRows(this.#messages.map((text) => [['message', text]]))
   }
 
-  /**
-   * Waits for the node to start, and returns `pid` if that process runs on this machine. Fails if it exits meanwhile. A PID
-   * that does not exist here at first is no error, because the node may be on another machine.
-   */
+  /** A PID that does not exist here at first is no error, because the node may be on another machine. */
   async #awaitProcess(pid: number): Promise<number | undefined> {
     const isLocal = isRunning(pid)
     await waitFor(this.io, () => {
@@ -77,10 +71,7 @@ export default class Wait extends ApiCommand<typeof Wait> {
     return isLocal ? pid : undefined
   }
 
-  /**
-   * Waits for the node to start, and returns the PID in its PID file, if the file is readable and that process runs on this
-   * machine. The file is read last, because until the node has started it may hold the PID of a previous start.
-   */
+  /** The file is read last, because until the node has started it may hold the PID of a previous start. */
   async #awaitFile(path: string): Promise<number | undefined> {
     await waitFor(this.io, () => startup.findBlocker(this.client, this.flags.node))
     const text = await readTextFile(path).catch(() => '')

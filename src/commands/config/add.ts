@@ -48,10 +48,7 @@ export default class Add extends ConfigCommand<typeof Add> {
     if (namesBroker && this.io.stdout.isInteractive && this.printer.showsBanner) await this.#test(profile)
   }
 
-  /**
-   * Logs in with the new profile. A failure is only a warning, since the broker may not exist yet. For an interactive
-   * single sign-on, it only prints the `login` command to run.
-   */
+  /** A failure is only a warning, since the broker may not exist yet. */
   async #test(profile: string) {
     if (this.#changes.has('oauth_issuer') && !this.#changes.has('oauth_client_secret'))
       return this.io.log(`To use it, run: ${shellJoin(['rmqctl', '--profile', profile, 'login'])}`)

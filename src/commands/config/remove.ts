@@ -52,10 +52,7 @@ export default class Remove extends ConfigCommand<typeof Remove> {
     await (signOn ? signOn.logOut() : tokenFile.remove())
   }
 
-  /**
-   * Returns the `SingleSignOn` of the profile to be removed, so that its refresh token can be revoked. Throws if the
-   * profile's settings are invalid; the caller must then still remove the profile.
-   */
+  /** Throws if the profile's settings are invalid. The caller must then still remove the profile. */
   async #resolveSignOn(profile: string) {
     const {SingleSignOn} = await import('../../config/oauth/single_sign_on.js')
     const context = omitClusterVariables(this.context)

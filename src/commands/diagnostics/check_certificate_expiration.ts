@@ -49,7 +49,6 @@ export default class CheckCertificateExpiration extends CheckCommand<typeof Chec
   }
 }
 
-/** Formats one line for each listener whose certificate expires soon or cannot be read. */
 const formatCertificates = (listeners: readonly ExpiringListener[]): string =>
   listeners.map((expiring) => inspect(toCertificateMap(expiring))).join('\n')
 
@@ -68,18 +67,12 @@ const toCertificateMap = (expiring: ExpiringListener): Term => {
   ])
 }
 
-/**
- * Converts the expiry dates and errors of a certificate file to a list of terms. The API writes hours before 10 with
- * one digit, rabbitmq-diagnostics with two.
- */
+/** The API writes hours before 10 with one digit, rabbitmq-diagnostics with two. */
 function toExpiryTerm(expiry: CertificateExpiry): Term {
   const dates = [expiry].flat() as readonly (string | {error: string})[]
   return dates.map((date) => (typeof date === 'string' ? date.replace(/ (\d):/, ' 0$1:') : toErrorTerm(date)))
 }
 
-/**
- * Converts the error of a certificate to a term. For an unreadable file, the error is a POSIX code such as `enoent`, which
- * is an atom.
- */
+/** For an unreadable file, the error is a POSIX code such as `enoent`, which is an atom. */
 const toErrorTerm = ({error}: {error: string}) =>
   new Tuple([atom('error'), /^e[a-z0-9]+$/.test(error) ? atom(error) : error])

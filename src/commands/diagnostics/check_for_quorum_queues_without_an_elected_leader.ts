@@ -29,10 +29,7 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends CheckCom
     return `Checking leader replicas of quorum queues matching '${this.args.pattern}' in ${scope} ...`
   }
 
-  /**
-   * Checks that the matching quorum queues have a leader. The result is the same on every node. With -q, the plain text
-   * output is empty, like rabbitmq-diagnostics.
-   */
+  /** The result is the same on every node. With -q, the plain text output is empty, as in rabbitmq-diagnostics. */
   protected override async probe(): Promise<CheckResult> {
     const {node, vhost, 'across-all-vhosts': isAcrossAllVhosts} = this.flags
     const {passed, queues} = await health.checkLeaders(

@@ -13,10 +13,7 @@ export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlar
   static override guides = ['alarms', 'monitoring']
   static override access = 'the management tag'
 
-  /**
-   * Whether to report success without reading the alarms, as rabbitmq-diagnostics does from 4.3 on. Always false with
-   * `--formatter nagios`.
-   */
+  /** From 4.3 on, rabbitmq-diagnostics reports success without reading the alarms. */
   async #isNoOp() {
     return !this.printer.isNagios && nodeSupports(this.client, 'cliNoLocalAlarms')
   }

@@ -29,17 +29,10 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   }
   static override defaultTimeout = 30
 
-  /**
-   * Whether to print the shorter output of rabbitmq-diagnostics up to 3.11, which has no line for each connection attempt
-   * and lacks the words "using hostname resolution".
-   */
+  /** Whether to print the shorter output of rabbitmq-diagnostics up to 3.11. */
   #isTerse = false
 
-  /**
-   * Whether to disable the fallback to the node's rabbitmq-diagnostics (--via). True for JSON or YAML output, which
-   * that tool corrupts by printing plain text first. Always false in compatibility mode, where rmqctl's output must
-   * match the tool's.
-   */
+  /** rabbitmq-diagnostics corrupts JSON and YAML by printing plain text first. Compatibility mode must match it. */
   protected override get avoidsVia() {
     return this.printer.isObjectFormat && !this.invocation.tool.isCompatibilityMode
   }
@@ -92,9 +85,8 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   }
 
   /**
-   * Chooses the host whose ports are checked, normally the host in the node name. If that does not resolve, as for a
-   * container, the host of the management URL is used instead. This fallback is only for single-node brokers, because a
-   * cluster's URL may lead to another node. It is not used with a tunnel.
+   * The host in the node name may not resolve, as for a container. Only a single node falls back to the host of the
+   * URL, because a cluster's URL may lead to another node.
    */
   async #chooseHost(node: string): Promise<string> {
     const host = node.slice(node.indexOf('@') + 1)
@@ -107,18 +99,14 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
     return (await countNodes(this.client)) === 1
   }
 
-  /**
-   * Prints a connection attempt. From 3.12 on, rabbitmq-diagnostics prints these lines even with -q. They are omitted
-   * from machine-readable output, which they would break.
-   */
+  /** From 3.12 on, rabbitmq-diagnostics prints these lines even with -q. They would break machine-readable output. */
   #logAttempt(line: string): void {
     if (!this.#isTerse && !machineReadableFormatters.has(this.printer.formatterName)) this.io.logVerbatim(line)
   }
 }
 
 /**
- * Whether the unreachable ports are probably just ports that a healthy container does not publish. True if some
- * listener is reachable, but the inter-node port is not. Only two other kinds of port may be unreachable too:
+ * Whether a healthy container probably just does not publish the ports. Besides the inter-node port, they may include
  * Prometheus (enabled in the official image) and the management API (which may be published under another number).
  */
 function areUnpublishedPorts(closedPorts: readonly number[], listeners: readonly cluster.Listener[]): boolean {

@@ -87,10 +87,7 @@ export default class Start extends MigrationCommand<typeof Start> {
     return this.planRunner.preview()
   }
 
-  /**
-   * Copies the definitions to the new cluster, and links each eligible queue to its copy with a shovel. If the new
-   * cluster rejects some definitions, the remaining queues are still linked before the error is thrown.
-   */
+  /** If the new cluster rejects some definitions, the remaining queues are still linked before the error is thrown. */
   protected override async work() {
     const failure: unknown = await this.planRunner.apply().catch((error) => error)
     if (failure && !isPartialFailure(failure)) throw failure

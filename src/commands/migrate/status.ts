@@ -14,13 +14,10 @@ import {
 } from '../../operations/migrate/status.js'
 import {fromJson} from '../../output/columns.js'
 
-/**
- * The most queues that `migrate status` lists on a terminal, and the most client applications that it warns about on stderr.
- * JSON and YAML output is not truncated.
- */
+/** The most queues on a terminal, and the most applications in warnings. JSON and YAML are not truncated. */
 const maxRows = 15
 
-/** Selects the fields of a migrating queue to print. The whole LinkProgress would reveal the password of the queue's shovel. */
+/** The whole LinkProgress would reveal the password of the queue's shovel. */
 const toQueueFields = ({vhost, name, active, old, new: newCount}: LinkProgress) => ({
   vhost,
   name,

@@ -90,12 +90,6 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     this.printConclusion(`Switched ${subject} to the ${active} cluster.`)
   }
 
-  /**
-   * Checks that each queue is running on the cluster to switch to (the old one with --rollback), and would keep the
-   * messages that are moved there. A queue that is not in `pairs` is skipped.
-   *
-   * @throws ToolError (2) if a queue is down there, or would lose messages
-   */
   #assertNoLoss(links: readonly MigrationLink[], pairs: readonly QueuePair[]) {
     const {rollback, gradual} = this.flags
     const to = rollback ? 'old' : 'new'
@@ -114,11 +108,6 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     }
   }
 
-  /**
-   * Selects the migrating queues by name or by --match, or all of them with --all.
-   *
-   * @throws ToolError (65) if `migrate start` has not set up a named queue, or has set up no queue in the virtual host
-   */
   #selectLinks(links: readonly MigrationLink[]): MigrationLink[] {
     const {queue: names = []} = this.args
     const {match, vhost} = this.flags
@@ -135,11 +124,6 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   }
 }
 
-/**
- * Checks that the queues tolerate consumers on both clusters at once, as --gradual requires.
- *
- * @throws ToolError (2) if a queue has a single active consumer or an exclusive consumer
- */
 function assertConsumersMayOverlap(pairs: readonly QueuePair[]): void {
   const pair = pairs.find(({old, new: target}) => old.hasSoleConsumer || target.hasSoleConsumer)
   if (!pair) return

@@ -27,10 +27,7 @@ export default class AddMember extends ActionCommand<typeof AddMember> {
     await replicas.assertRunningMember(this.client, this.args.node)
   }
 
-  /**
-   * Returns the opening line that rabbitmq-queues prints: "Adding a replica …" up to RabbitMQ 4.2, and "Adding a member …"
-   * later.
-   */
+  /** rabbitmq-queues says "replica" up to RabbitMQ 4.2, and "member" later. */
   protected override async banner() {
     const noun = (await replicas.supportsAllRaftTypes(this.client)) ? 'member' : 'replica'
     return `Adding a ${noun} for queue ${this.args.queue} on node ${this.args.node}...`

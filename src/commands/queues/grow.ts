@@ -38,10 +38,7 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
     await replicas.assertRunningMember(this.client, this.args.node)
   }
 
-  /**
-   * Returns the "Growing …" line that rabbitmq-queues prints. It says "quorum queues" up to RabbitMQ 4.2, and "queues"
-   * later.
-   */
+  /** rabbitmq-queues says "quorum queues" up to RabbitMQ 4.2, and "queues" later. */
   protected override async banner() {
     const queues = (await replicas.supportsAllRaftTypes(this.client)) ? 'queues' : 'quorum queues'
     return `Growing ${this.args.strategy} ${queues} on ${this.args.node}...`

@@ -18,10 +18,7 @@ export default class QuorumStatus extends StatusCommand<typeof QuorumStatus> {
   static override flags = vhost
   static override defaultFormatter = 'pretty_table' as const
 
-  /**
-   * Returns the "Status of …" line that rabbitmq-queues prints. It says "quorum queue" up to RabbitMQ 4.2, and "queue"
-   * later.
-   */
+  /** rabbitmq-queues says "quorum queue" up to RabbitMQ 4.2, and "queue" later. */
   protected override async banner() {
     const noun = (await supportsAllRaftTypes(this.client)) ? 'queue' : 'quorum queue'
     return `Status of ${noun} ${this.args.queue} on node ${this.flags.node} ...`
@@ -45,9 +42,6 @@ export default class QuorumStatus extends StatusCommand<typeof QuorumStatus> {
   }
 }
 
-/**
- * Converts a cell of the `quorum_status` table to an Erlang term. Text, such as the Raft state `leader`, becomes an atom.
- * The empty string, which the broker reports for an unreachable node, stays a string.
- */
+/** The empty string, which the broker reports for an unreachable node, stays a string. */
 const toStatusTerm = (value: string | number | bigint | null): Term =>
   typeof value === 'string' && value !== '' ? atom(value) : value

@@ -26,10 +26,7 @@ export default class Shrink extends ListCommand<typeof Shrink, replicas.ReplicaC
 
   protected readonly listing = undefined
 
-  /**
-   * Returns the "Shrinking …" line that rabbitmq-queues prints. It says "quorum queues" up to RabbitMQ 4.2, and "queues"
-   * later.
-   */
+  /** rabbitmq-queues says "quorum queues" up to RabbitMQ 4.2, and "queues" later. */
   protected override async banner() {
     const queues = (await replicas.supportsAllRaftTypes(this.client)) ? 'queues' : 'quorum queues'
     return `Shrinking ${queues} on ${this.args.node}...`

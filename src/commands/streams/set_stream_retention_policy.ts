@@ -41,10 +41,7 @@ export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetSt
     throw new ToolError(`${reason}: ${this.#formatAdvice(policy)}`, 'unavailable')
   }
 
-  /**
-   * Returns the advice to set `max-age` in `policy`, the policy that applies to the stream, since only one policy can
-   * apply at a time. If no policy applies, returns a `set_policy` command instead.
-   */
+  /** The advice is to change `policy`, if there is one, since only one policy can apply to the stream. */
   #formatAdvice(policy: string | undefined): string {
     const {name, policy: age} = this.args
     if (policy) return `set "max-age" to ${JSON.stringify(age)} in the policy '${policy}', which applies to it.`
