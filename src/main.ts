@@ -63,11 +63,8 @@ export async function run(config?: Config): Promise<void> {
 }
 
 /**
- * Runs one command line in a new `Context`. It takes the place of oclif's `run`, which expects the name of the command
- * before any flag.
- *
- * @param argv the arguments after the program's name
- * @returns the exit code
+ * Runs one command line in a new `Context`, and returns the exit code. It takes the place of oclif's `run`, which
+ * expects the name of the command before any flag. `argv` omits the program's name.
  */
 export async function main(argv: readonly string[], mainOptions: MainOptions): Promise<number> {
   const {program, config, runtime = process, shutdown = new Shutdown()} = mainOptions
@@ -116,11 +113,6 @@ const loadProgram = async (tool: Tool, config: Config | undefined) => ({
 const asksForOwnVersion = (tool: Tool, argv: readonly string[]) =>
   !tool.isCompatibilityMode && argv.length === 1 && /^(--version|-v)$/.test(`${argv[0]}`)
 
-/**
- * Runs a command line of rabbitmqadmin, between the `init` and `finally` hooks.
- *
- * @returns the exit code
- */
 async function emulateRabbitmqadmin(
   context: Context,
   argv: readonly string[],
@@ -131,12 +123,7 @@ async function emulateRabbitmqadmin(
   return withHooks(config ?? (await loadBuildConfig()), event, () => runRabbitmqadmin(context, argv))
 }
 
-/**
- * Prevents a loop with --via. When rmqctl starts `rabbitmqctl` on a node, that name may be a symlink to rmqctl. If this
- * process was started that way, it runs RabbitMQ's real CLI tool instead of handling the command itself.
- *
- * @returns whether the real tool was run
- */
+/** Prevents a loop: if --via has started this process through a symlink, this runs the real tool and returns true. */
 async function passOnIfDelegated(context: Context, tool: Tool, argv: readonly string[]): Promise<boolean> {
   if (!tool.isCompatibilityMode) return false
   const linkCount = countDelegations() || Number(hasMarkerFlags(tool.name, argv))
@@ -187,11 +174,7 @@ async function runBuiltInCommand(context: Context, unparsed: CommandInvocation):
   await runCommand({invocation, context})
 }
 
-/**
- * Handles a command line that names no known command. For `--help` alone or after a topic, it prints help to stdout.
- *
- * @throws ToolError (64) otherwise. The user sees the tool's usage or what is wrong with the command line.
- */
+/** Handles a command line that names no known command. @throws ToolError (64) unless it asks for help */
 async function printUsage(context: Context, invocation: Invocation): Promise<void> {
   const {io} = context
   const {manifest, tool, topic, name, rawArgv} = invocation
@@ -213,12 +196,6 @@ async function printUsage(context: Context, invocation: Invocation): Promise<voi
   throw new AlreadyReported(exitCodes.usage)
 }
 
-/**
- * Handles a command name that matches no command. If it names a group of commands (topic) of an oclif plugin and --help is
- * given, prints the help of that group.
- *
- * @throws ToolError (64) in every other case
- */
 async function handleUnknownName(invocation: Invocation, redactedName: string): Promise<void> {
   const {manifest, name, options} = invocation
   if (!isPluginTopic(manifest.config, name))

@@ -1,9 +1,6 @@
 import {findFallbackHome} from './lib/home_directory.js'
 
-/**
- * The entry point of `bin/run.cjs`. It first replaces an unusable `HOME` (see `findFallbackHome`), because oclif reads the
- * home directory while it is imported.
- */
+/** The entry point of `bin/run.cjs`. It first replaces an unusable `HOME`, which oclif reads while it is imported. */
 export async function start(): Promise<void> {
   const fallbackHome = findFallbackHome()
   if (fallbackHome !== undefined) process.env.HOME = fallbackHome
