@@ -1,8 +1,7 @@
 import {groupValues} from '../../../lib/collections.js'
 import {InvalidName, ignoreError, MissingFromApi, NoResponse, onStatus} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
-import type {Queue} from '../../../model/queue.js'
-import {needsQuorum} from '../../../model/queue.js'
+import {needsQuorum, type Queue} from '../../../model/queue.js'
 import {availabilityFields, countOf, isAvailable} from '../../../model/queue_counts.js'
 import {keyOf} from '../../../model/topology.js'
 import type {HttpClient} from '../../http/client.js'
@@ -28,6 +27,8 @@ export async function selectUnresponsive(
   const failures = indexByKey(reports.filter((report) => !isAvailable(report)))
   return queues.filter((queue) => {
     const failure = failures.get(keyOf(queue))
+    // The API takes the state of a quorum queue or a stream from a cache or from its replicas, so it cannot show that
+    // one is unresponsive (seen on 4.2.5).
     // Like rabbitmqctl, omits a classic queue that has crashed or whose node is down.
     return needsQuorum(queue) ? !isAvailable(queue) || failure !== undefined : failure?.state === 'unresponsive'
   })
