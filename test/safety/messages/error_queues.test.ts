@@ -4,6 +4,7 @@ import {callApi} from '../../helpers/broker/api.js'
 import {it} from '../../helpers/live/isolated_vhost.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {broker} from '../../helpers/live/shared_broker.js'
+import {waitForMessages} from '../../helpers/live/statistics.js'
 
 const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}`)
 
@@ -15,6 +16,8 @@ describe.concurrent.each(['classic', 'quorum'])('a %s queue', (type) => {
     await fillQueue(broker, vhost, 'error', 40, {headers: {'NServiceBus.FailedQ': 'billing'}})
     await fillQueue(broker, vhost, 'error', 50, {headers: {'NServiceBus.FailedQ': 'deleted'}})
     expect((await rmqctl('requeue_messages', 'error')).stderr).toMatch(/\n {2}sales\n.*--yes/)
+    // The broker responds to a peek before the queue has requeued its messages.
+    await waitForMessages(broker, vhost, 'error', 1140)
     expect(await rmqctl('requeue_messages', 'error', '--yes')).toMatchObject({
       exitCode: 3,
       stdout: "40 messages requeued to 'billing'\n1050 messages requeued to 'sales'\n50 messages remained in 'error'\n",
