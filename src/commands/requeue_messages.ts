@@ -15,7 +15,6 @@ import {previewRequeue, requeueMessages} from '../operations/messages/move/reque
 import {summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source_destination.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
-import {countWithheld} from '../operations/state/delayed_messages.js'
 import {confirm} from '../output/prompt.js'
 
 export default class RequeueMessages extends MultiStepCommand<typeof RequeueMessages> {
@@ -103,7 +102,7 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
       const outcome = await requeueMessages(client, this.context, options)
       const {result, requeued, unmatched} = outcome
       this.printer.printNotes(describeLastingExchanges(client))
-      const isLimited = this.flags.count !== undefined || countWithheld(backlog) > 0
+      const isLimited = this.flags.count !== undefined || backlog.messages > total
       if (!result.wasDisrupted) await this.printer.printResult(formatRequeueResult(source, outcome, isLimited))
       if ((await summarizeMove(client, {result, source, cancellation})) === undefined) return undefined
       if (filter && total > 0 && requeued.size + unmatched === 0) this.io.warn(noMatchWarning)

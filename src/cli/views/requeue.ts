@@ -9,7 +9,7 @@ import {fromJson} from '../../output/columns.js'
 /**
  * Formats how many messages have returned to each origin, and how many remain in `source`.
  *
- * @param isLimited whether messages were left out, because of `--count` or because the queue withholds them
+ * @param isLimited whether messages were left out, because of `--count` or because they were not ready
  */
 export function formatRequeueResult(source: ResourceRef, {result, requeued}: RequeueResult, isLimited: boolean) {
   const remaining = result.returned + (result.isStarved ? result.rejected : Math.max(0, result.total - result.moved))

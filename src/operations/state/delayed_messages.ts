@@ -6,7 +6,7 @@ import type {QueueDepth, ResourceRef} from './counts.js'
 import {loadVhost} from './load.js'
 
 /** Counts the messages that are neither ready nor unacknowledged: delayed ones, and unconfirmed dead letters. */
-export const countWithheld = (depth: QueueDepth): number =>
+const countWithheld = (depth: QueueDepth): number =>
   depth.messages - depth.messages_ready - depth.messages_unacknowledged
 
 /** Says, as a clause, how many delayed messages a queue with the counts `depth` holds; `undefined` if none. */

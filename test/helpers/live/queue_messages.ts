@@ -71,6 +71,17 @@ export async function drainQueue(broker: Broker, vhost: string, queue: string): 
   return payloads
 }
 
+/** Runs `action` while a client holds the first message of a queue unacknowledged. */
+export async function whileUnacknowledged<T>(broker: Broker, vhost: string, queue: string, action: () => Promise<T>) {
+  const connection = await connect(broker, vhost)
+  try {
+    await getNext(await connection.createChannel(), queue)
+    return await action()
+  } finally {
+    await connection.close()
+  }
+}
+
 /** Fails the delivery of the first `count` messages of a queue, `times` each. 4.3 counts basic.reject, but not basic.nack. */
 export async function requeueHead(
   broker: Broker,

@@ -3,7 +3,7 @@ import {describe, expect} from 'vitest'
 import {callApi} from '../../helpers/broker/api.js'
 import {InterceptingProxy, passThrough} from '../../helpers/intercepting_proxy.js'
 import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue, rejectAll} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueue, rejectAll, whileUnacknowledged} from '../../helpers/live/queue_messages.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {waitForMessages} from '../../helpers/live/statistics.js'
 import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
@@ -211,5 +211,19 @@ describe.concurrent('requeue_messages', () => {
       "5 messages requeued to 'part'\n0 of the 5 messages processed remained in 'part dead'\n",
     )
     expect(await drainQueue(broker, vhost, 'part dead')).toHaveLength(15)
+  })
+
+  it('does not report an empty queue while a client holds one of its messages', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    await declare('dead')
+    await declare('jobs', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
+    await fillQueue(broker, vhost, 'jobs', 3)
+    await rejectAll(broker, vhost, 'jobs', 3)
+    await waitForMessages(broker, vhost, 'dead', 3)
+    expect(await whileUnacknowledged(broker, vhost, 'dead', () => rmqctl('requeue_messages', 'dead'))).toMatchObject({
+      exitCode: 0,
+      stdout: "2 messages requeued to 'jobs'\n0 of the 2 messages processed remained in 'dead'\n",
+    })
+    await waitForMessages(broker, vhost, 'dead', 1)
   })
 })
