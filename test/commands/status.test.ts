@@ -210,6 +210,15 @@ describe('status', () => {
     expect(stderr).toBe('')
   })
 
+  it('prints the other values if the node fails to measure its memory', async () => {
+    mockOverview('3.10.8')
+    arrange(supported(), node({memory: 'not_available'}))
+    const {exitCode, stdout} = await run('status')
+    expect(exitCode).toBe(0)
+    expect(stdout).toContain('\nTotal memory used: (not available)\n')
+    expect(stdout).toContain('\nUptime (seconds): 27\n')
+  })
+
   it('prints the JSON keys of 3.10.8', async () => {
     mockOverview('3.10.8')
     arrange(supported())

@@ -27,7 +27,7 @@ interface StatusOverview {
 
 /** The response to `GET /api/nodes/{name}?memory=true`. All these fields but `memory` come from statistics. */
 export interface NodeDetails extends nodes.ClusterNode {
-  memory?: nodes.MemoryBreakdown
+  memory?: nodes.MemoryBreakdown | undefined
   run_queue?: number
   proc_used?: number
   proc_total?: number
@@ -117,7 +117,8 @@ export async function get(client: HttpClient, name: string): Promise<NodeStatus>
   ])
   return {
     overview,
-    node: node as NodeDetails,
+    // `memory` is the text `not_available` if the measurement fails, as it can while a virtual host is deleted (4.2.5).
+    node: {...node, memory: typeof node?.memory === 'object' ? node.memory : undefined} as NodeDetails,
     connections: connectionCount,
     vhosts: vhostNames.length,
     // After a failover, the environment may be that of another node.
