@@ -56,7 +56,7 @@ describe('memory_breakdown', () => {
   it('fails if the node does not report its memory', async () => {
     mockOverview()
     get('not_available')
-    const stderr = 'Error: node rabbit@one did not report its memory use in time: try again.\n'
+    const stderr = 'Error: node rabbit@one failed to measure its memory use: try again.\n'
     expect(await run(...argv, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
   })
 

@@ -222,11 +222,11 @@ export interface MemoryBreakdown {
   [category: string]: number | string | Record<string, number>
 }
 
-/** Fetches `GET /api/nodes/{name}/memory`. Throws a ToolError (69) if the node does not respond in time. */
+/** Fetches `GET /api/nodes/{name}/memory`. Throws a ToolError (69) if the node fails to measure it. */
 export async function getMemory(client: HttpClient, name: string): Promise<MemoryBreakdown> {
   const {memory} = await client.get<{memory: MemoryBreakdown | 'not_available'}>(path`/nodes/${name}/memory`)
   if (memory === 'not_available')
-    throw new ToolError(`node ${name} did not report its memory use in time: try again.`, 'unavailable')
+    throw new ToolError(`node ${name} failed to measure its memory use: try again.`, 'unavailable')
   return memory
 }
 
