@@ -5,13 +5,10 @@ import {pluralize} from '../../lib/text.js'
 import type {QueueDepth, ResourceRef} from './counts.js'
 import {loadVhost} from './load.js'
 
-/** Counts the messages that are neither ready nor unacknowledged: delayed ones, and unconfirmed dead letters. */
-const countWithheld = (depth: QueueDepth): number =>
-  depth.messages - depth.messages_ready - depth.messages_unacknowledged
-
 /** Says, as a clause, how many delayed messages a queue with the counts `depth` holds; `undefined` if none. */
 export async function describeDelayed(client: HttpClient, {vhost, name}: ResourceRef, depth: QueueDepth) {
-  const withheld = countWithheld(depth)
+  // Delayed messages and unconfirmed dead letters are neither ready nor unacknowledged.
+  const withheld = depth.messages - depth.messages_ready - depth.messages_unacknowledged
   if (withheld <= 0 || !(await nodeSupports(client, 'quorumRedeliverySettings'))) return undefined
   const state = await loadVhost(client, vhost, {queues: [name]})
   // Only the statistics, which lag further, tell delayed messages from unconfirmed dead letters.
