@@ -1,5 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
+import {useFakeClock} from '../../helpers/clock.js'
 import {management, mockNodes, mockOverview, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
@@ -53,9 +54,18 @@ describe('memory_breakdown', () => {
     })
   })
 
-  it('fails if the node does not report its memory', async () => {
+  it('repeats a measurement that has failed', async () => {
+    useFakeClock()
     mockOverview()
     get('not_available')
+    get()
+    expect(await run(...argv, '-q')).toEqual({exitCode: 0, stdout: gb, stderr: ''})
+  })
+
+  it('fails if the node does not report its memory', async () => {
+    useFakeClock()
+    mockOverview()
+    get('not_available').persist()
     const stderr = 'Error: node rabbit@one failed to measure its memory use: try again.\n'
     expect(await run(...argv, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
   })

@@ -188,8 +188,6 @@ it('each read command ends as usual while queues, connections and virtual hosts 
       const outcome = await runRmqctl(broker, argv, asRmqctl)
       // The health checks of the broker fail for a quorum queue or a virtual host that is starting or stopping.
       if (/ check_| await_/.test(argv.join(' ')) && outcome.stderr.includes('churn') && !isFailure(outcome)) continue
-      // So does its measurement of memory.
-      if (argv.includes('memory_breakdown') && outcome.stderr.includes('failed to measure its memory use')) continue
       if (!isAmong(outcome, expected))
         failures.push(`${argv.join(' ')}: ${outcome.exitCode} ${outcome.stderr}${outcome.stdout}`)
     }

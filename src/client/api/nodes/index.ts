@@ -222,9 +222,12 @@ export interface MemoryBreakdown {
   [category: string]: number | string | Record<string, number>
 }
 
-/** Fetches `GET /api/nodes/{name}/memory`. Throws a ToolError (69) if the node fails to measure it. */
+/** Fetches `GET /api/nodes/{name}/memory`. Throws a ToolError (69) if the node fails to measure it for two seconds. */
 export async function getMemory(client: HttpClient, name: string): Promise<MemoryBreakdown> {
-  const {memory} = await client.get<{memory: MemoryBreakdown | 'not_available'}>(path`/nodes/${name}/memory`)
+  const measure = () => client.get<{memory: MemoryBreakdown | 'not_available'}>(path`/nodes/${name}/memory`)
+  // The measurement can fail for a moment while a virtual host is deleted (seen on 4.2.5).
+  const until = (response: {memory: unknown}) => response.memory !== 'not_available'
+  const {memory} = await poll(measure, {until, intervalMs: 100, timeoutMs: 2000})
   if (memory === 'not_available')
     throw new ToolError(`node ${name} failed to measure its memory use: try again.`, 'unavailable')
   return memory
