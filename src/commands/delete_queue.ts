@@ -77,7 +77,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     const name = this.args.queue_name
     if (force) await this.via.prefer('cannot force a deletion')
     try {
-      const ready = await withQueueAccess(this, {vhost, name}, 'configure', () => this.#removeCounted(vhost, name))
+      const ready = await withQueueAccess(this, {vhost, name}, 'configure', (client) => this.#remove(client, name))
       return `Queue was successfully deleted${ready === undefined ? '' : ` with ${ready} ready messages`}`
     } catch (error) {
       if (force && HttpError.is(error, 400, 401, 403))
@@ -89,19 +89,19 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   }
 
   /** Returns the number of ready messages, if known. Like rabbitmqctl, it returns 0 for a stream. */
-  async #removeCounted(vhost: string, name: string) {
+  async #remove(client: HttpClient, name: string) {
     session.assertNoNewline(name)
-    const queue = await queues.get(this.client, vhost, name, ['messages_ready'])
+    const queue = await queues.get(client, this.flags.vhost, name, ['messages_ready'])
     const checksItself =
       queue.type === 'quorum' && this.#conditions.length > 0 && !this.invocation.tool.isCompatibilityMode
-    const removed = checksItself && (await removeQuorumQueue(this.client, {vhost, name}, this.#conditions))
+    const removed = checksItself && (await removeQuorumQueue(client, {vhost: this.flags.vhost, name}, this.#conditions))
     if (removed) return removed.messages_ready
-    await this.#removeNamed()
+    await this.#removeNamed(client)
     return queue.type === 'stream' ? 0 : queue.messages_ready
   }
 
-  async #removeNamed() {
-    const {client, flags, args} = this
+  async #removeNamed(client: HttpClient) {
+    const {flags, args} = this
     try {
       await queues.remove(client, flags.vhost, args.queue_name, this.#conditions)
     } catch (error) {

@@ -52,7 +52,7 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
   protected override async perform() {
     const {client, flags, args} = this
     const queue = {vhost: flags.vhost, name: args.queue}
-    await withQueueAccess(this, queue, 'read', () => queues.purge(client, flags.vhost, args.queue)).catch(
+    await withQueueAccess(this, queue, 'read', (sender) => queues.purge(sender, flags.vhost, args.queue)).catch(
       async (error) => {
         if (error instanceof QueueNotFound && !flags['if-exists'])
           await suggestQueue(client, this.io, flags.vhost, args.queue)

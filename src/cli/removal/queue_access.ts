@@ -18,16 +18,16 @@ const removalTimeout = 10
  * Runs `act` on a queue. rabbitmqctl needs no permissions for that, so in compatibility mode an internal administrator without
  * any in the virtual host gets the one right on that queue meanwhile.
  *
- * @param act must have no effect if the broker refuses it
+ * @param act must write with the client that it is given, and have no effect if the broker refuses it
  */
 export async function withQueueAccess<T>(
   {client, context}: {client: HttpClient; context: Context},
   {vhost, name}: {vhost: string; name: string},
   access: 'configure' | 'read',
-  act: () => Promise<T>,
+  act: (client: HttpClient) => Promise<T>,
 ): Promise<T> {
   const user = context.io.options.isCompatibilityMode ? await findUserToGrant(client, vhost) : undefined
-  if (user === undefined) return act()
+  if (user === undefined) return act(client)
   const grant = {vhost, user, ...defineTemporary(access, name)}
   for (let attempt = 1; ; attempt++) {
     try {
@@ -51,7 +51,7 @@ async function actWithGrant<T>(
   client: HttpClient,
   {io, shutdown, signal}: Context,
   grant: Grant,
-  act: () => Promise<T>,
+  act: (client: HttpClient) => Promise<T>,
 ) {
   const warnOfLeftover = (error: unknown) => {
     if (!(error instanceof ToolError)) throw error
@@ -74,7 +74,8 @@ async function actWithGrant<T>(
   try {
     await added
     signal.throwIfAborted()
-    return await act()
+    // After a signal, the process lives on until the grant is removed.
+    return await act(client.withGuard(() => signal.throwIfAborted()))
   } finally {
     await removeOnce()
     removeHook()

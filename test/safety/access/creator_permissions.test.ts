@@ -1,6 +1,7 @@
 import {once} from 'node:events'
 import type {IncomingMessage} from 'node:http'
 import {text} from 'node:stream/consumers'
+import {setTimeout as sleep} from 'node:timers/promises'
 import {afterEach, describe, expect, it, onTestFinished} from 'vitest'
 import {callApi} from '../../helpers/broker/api.js'
 import type {Broker} from '../../helpers/broker/index.js'
@@ -214,6 +215,28 @@ describe('purge_queue and delete_queue in compatibility mode, for an administrat
       if (!isInterrupted(request)) return passThrough(request, response, proxy)
       child.kill('SIGINT')
       if (step === 'grant') await passThrough(request, response, proxy)
+    })
+    const child = spawnRmqctl(proxy, ['delete_queue', '-p', 'new', 'q'])
+    expect(await once(child, 'close')).toEqual([null, 'SIGINT'])
+    expect(await listPermissions()).toEqual([])
+    expect(await listQueues()).toHaveLength(1)
+  })
+
+  it('keep the queue after Ctrl-C, although the right lasts until its removal', async () => {
+    await createQueues(['q'])
+    let startRemoval: () => void
+    const removalStarted = new Promise<void>((resolve) => {
+      startRemoval = resolve
+    })
+    const proxy = await putBehindProxy(broker, async (request, response, proxy) => {
+      if (request.method === 'GET' && request.url?.startsWith('/api/queues/')) {
+        child.kill('SIGINT')
+        await removalStarted
+      } else if (request.method === 'DELETE' && !isQueueChange(request)) {
+        startRemoval()
+        await sleep(1000)
+      }
+      return passThrough(request, response, proxy)
     })
     const child = spawnRmqctl(proxy, ['delete_queue', '-p', 'new', 'q'])
     expect(await once(child, 'close')).toEqual([null, 'SIGINT'])
