@@ -44,6 +44,18 @@ const waitForCounter = (path: string, name: string, minimum: number, timeout?: n
 const waitForStatistics = <T>(path: string, isReady: (body: T) => boolean, timeout = pollOptions.timeout) =>
   vi.waitUntil(async () => isReady((await callApi(broker, 'GET', path)).body), {...pollOptions, timeout})
 
+/**
+ * Runs `deliver`, which uses a short-lived channel, and waits until the statistics of the queue count a delivery. Every
+ * two minutes, the broker discards the counters of the channels that have closed since its last collection (seen on
+ * 4.2.5), so a delivery that is not counted is repeated once.
+ */
+async function deliverCounted(queuePath: string, deliver: () => Promise<unknown>) {
+  await deliver()
+  if (await waitForCounter(queuePath, 'deliver_get', 1, 30_000).catch(() => false)) return
+  await deliver()
+  await waitForCounter(queuePath, 'deliver_get', 1)
+}
+
 async function connect({onTestFinished}: TestContext, vhost: string, url = broker.amqpUrl) {
   const connection = await amqp.connect(`${url}/${vhost}`)
   // The tests have the broker close connections.
@@ -276,8 +288,9 @@ describe.concurrent('doctor', () => {
     await createVhost(broker, 'peeked')
     await declare('peeked', 'jobs')
     await fillQueue(broker, 'peeked', 'jobs', 10)
-    await send('POST', '/queues/peeked/jobs/get', {count: 50, ackmode: 'ack_requeue_true', encoding: 'auto'})
-    await waitForCounter('/queues/peeked/jobs', 'get', 1)
+    await deliverCounted('/queues/peeked/jobs', () =>
+      send('POST', '/queues/peeked/jobs/get', {count: 50, ackmode: 'ack_requeue_true', encoding: 'auto'}),
+    )
     expect(await runDoctor(broker, 'peeked')).toMatchObject({
       exitCode: 0,
       findings: [{rule: 'no-consumer', message: 'has 10 messages and no consumer'}],
@@ -339,8 +352,10 @@ describe.concurrent('doctor', () => {
     const channel = await (await connect(context, 'parked')).createChannel()
     const timer = setInterval(() => channel.sendToQueue('inbox', Buffer.alloc(0)), 500)
     context.onTestFinished(() => clearInterval(timer))
-    const move = await runRmqctl(broker, ['move_messages', '-p', 'parked', 'inbox', 'sample', '--count', '1'], asRmqctl)
-    context.expect(move.exitCode).toBe(0)
+    await deliverCounted('/queues/parked/inbox', async () => {
+      const args = ['move_messages', '-p', 'parked', 'inbox', 'sample', '--count', '1']
+      context.expect((await runRmqctl(broker, args, asRmqctl)).exitCode).toBe(0)
+    })
     // A lost consumer is reported once a minute has passed without a delivery.
     type Sampled = {message_stats?: {deliver_get_details?: {samples: {sample: number}[]}}}
     await waitForStatistics<Sampled>('/queues/parked/inbox?msg_rates_age=70&msg_rates_incr=5', ({message_stats}) =>
