@@ -82,26 +82,33 @@ export async function whileUnacknowledged<T>(broker: Broker, vhost: string, queu
   }
 }
 
-/** Fails the delivery of the first `count` messages of a queue, `times` each. 4.3 counts basic.reject, but not basic.nack. */
+/**
+ * Fails the delivery of the first `count` messages of a queue, `times` each. 4.3 counts basic.reject, but not basic.nack.
+ *
+ * @returns how many of the deliveries were redeliveries
+ */
 export async function requeueHead(
   broker: Broker,
   vhost: string,
   queue: string,
   count: number,
   times: number,
-): Promise<void> {
+): Promise<number> {
   const connection = await connect(broker, vhost)
   const channel = await connection.createChannel()
   const countReady = async () => (await channel.checkQueue(queue)).messageCount
   const total = await countReady()
+  let redeliveryCount = 0
   for (let round = 0; round < times; round++) {
     const messages = []
     while (messages.length < count) messages.push(await getNext(channel, queue))
+    redeliveryCount += messages.filter(({fields}) => fields.redelivered).length
     for (const message of messages) channel.reject(message, true)
     while ((await countReady()) < total) await sleep(10)
   }
   await channel.close()
   await connection.close()
+  return redeliveryCount
 }
 
 /** Publishes a message whose `correlation_id` is not UTF-8. amqplib accepts only text, so the frame is patched. */

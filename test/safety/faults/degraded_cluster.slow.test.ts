@@ -408,11 +408,9 @@ describe('a node that stops while a command runs', () => {
     await createVhost(first, vhost)
     await declare(third, vhost, 'orders', 0)
     await declare(first, vhost, 'spare', count, {'x-queue-type': 'quorum'})
-    await requeueHead(first, vhost, 'spare', 30, 2)
-    const countRedeliveries = async () =>
-      (await sendRequest(first, 'GET', `/queues/${vhost}/spare`)).message_stats?.redeliver
+    const redeliveryCount = await requeueHead(first, vhost, 'spare', 30, 2)
     // Without a delivery limit, the messages are requeued at the tail.
-    if (isVersionAtLeast('4.0')) await expect.poll(countRedeliveries, clusterPollOptions).toBe(30)
+    if (isVersionAtLeast('4.0')) expect(redeliveryCount).toBe(30)
     const {exitCode} = await runStopping(shovelStart, ['move_messages', '-p', vhost, 'spare', 'orders'])
     expect(new Set([...(await idsIn(vhost, 'spare')), ...(await idsIn(vhost, 'orders'))]).size).toBe(count)
     expect(exitCode).toBe(moveExitCode)
