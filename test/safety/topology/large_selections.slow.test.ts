@@ -26,10 +26,11 @@ afterAll(() => callApi(broker, 'DELETE', `/vhosts/${vhost}`))
 
 describe('of thousands of queues', () => {
   const numbers = Array.from({length: 1200}, (_, number) => String(number).padStart(4, '0'))
-  const temporary = numbers.map((number) => `tmp ä/b "c" ${number}`)
+  // It is deleted last. With a name that is not ASCII, 4.x would refuse the deletion with an empty 500.
+  const late = 'tmp late'
+  const temporary = [...numbers.slice(1).map((number) => `tmp ${number} ä/b "c"`), late]
   const kept = numbers.map((number) => `keep ${number}`)
   const used = 'tmp used from the beginning'
-  const late = 'tmp ä/b "c" 1199'
   const argv = ['delete_queue', '-p', vhost, '--match', '^tmp ', '--where', 'consumers=0']
 
   beforeEach(async () => {
@@ -43,10 +44,10 @@ describe('of thousands of queues', () => {
   })
 
   it('lists those that match, and deletes none without --yes', async () => {
-    const {exitCode, stdout, stderr} = await run(...argv, '--where', 'name~ 000[0-4]$')
+    const {exitCode, stdout, stderr} = await run(...argv, '--where', 'name~^tmp 000[1-5]')
     expect({exitCode, stderr}).toEqual({exitCode: 2, stderr: 'Nothing was deleted. Add --yes to delete them.\n'})
     expect(stdout).toMatch(/^Looking for queues in vhost thousands \.\.\.\n5 queues match:\n/)
-    expect(stdout).toContain('\ntmp ä/b "c" 0004 ')
+    expect(stdout).toContain('\ntmp 0004 ä/b "c" ')
     expect(await names()).toHaveLength(2401)
   })
 
@@ -69,7 +70,7 @@ describe('of thousands of queues', () => {
       exitCode: 0,
       stdout: expect.stringContaining('1,199 queues were deleted.'),
     })
-    expect(stdout).toMatch(/\(it (no longer matches|now has a consumer)\):\n(?: .*\n)*? {2}tmp ä\/b "c" 1199$/m)
+    expect(stdout).toMatch(/\(it (no longer matches|now has a consumer)\):\n(?: .*\n)*? {2}tmp late$/m)
     await client.close()
   })
 })
