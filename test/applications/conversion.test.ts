@@ -95,7 +95,8 @@ describe.concurrent('Symfony Messenger', () => {
 
 describe.concurrent.each([celeryQuorum, rascal, ...(rejectsGlobalQos ? [] : [celeryClassic])])('$name', (framework) => {
   it('finishes its tasks after a conversion while its worker runs', async (context) => {
-    const application = await startInUse(context, framework)
+    // rascal 21 does not subscribe again if its connection closes while it republishes, so no task may come due then.
+    const application = await startInUse(context, framework, framework === rascal ? 30 : 8)
     await application.send()
     await convertAll(application)
     await application.expectAllTasksToFinish()
