@@ -150,6 +150,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'system/system_ca': ['4.2.5'],
   'system/tab_completion': ['3.10.8'],
   'system/terminal_signals': ['3.10.8'],
+  'system/tls_guide': ['4.2.5'],
   'system/top': ['3.10.8', '4.2.5'],
   'system/wasm_tiering': ['3.10.8'],
   'system/watch': ['3.10.8'],

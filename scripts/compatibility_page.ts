@@ -1,33 +1,16 @@
-import {
-  type Feature,
-  type FeatureName,
-  features,
-  isTested,
-  seriesOf,
-  supports,
-  testedVersions,
-} from '../src/model/capabilities.js'
+import {type Feature, features, testedVersions} from '../src/model/capabilities.js'
 import {states} from '../test/compatibility/states.js'
-
-const series = ['3.6', '3.7', '3.8', '3.9', '3.10', '3.11', '3.12', '3.13', '4.0', '4.1', '4.2', '4.3']
 
 const toTable = (headings: string[], rows: string[][]) =>
   [headings, headings.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
 
-/** `yes`, `no`, or the first version if the feature came within the series. */
-function formatSupport(name: FeatureName, oneSeries: string): string {
-  if (supports(`${oneSeries}.0`, name)) return 'yes'
-  const {since = []}: Feature = features[name]
-  return [since].flat().find((version) => seriesOf(version) === oneSeries) ?? 'no'
-}
+const formatVersions = ({since = [], before}: Feature) =>
+  before ? `Before ${before}` : `From ${[since].flat().join(', ')}`
 
 const featureTable = () =>
   toTable(
-    ['Feature', ...series.map((each) => (isTested(each) ? each : `${each} (untested)`))],
-    (Object.keys(features) as FeatureName[]).map((name) => [
-      features[name].description,
-      ...series.map((each) => formatSupport(name, each)),
-    ]),
+    ['Feature', 'Versions'],
+    Object.values<Feature>(features).map((feature) => [feature.description, formatVersions(feature)]),
   )
 
 const externalUserRow = {
@@ -77,7 +60,7 @@ const configurations: Record<string, {title: string; works: string; refused: str
   monitoring: {
     title: 'The user has only the `monitoring` tag',
     works: 'Status, health checks, connections and channels',
-    refused: 'Changes, and the contents of virtual hosts without permissions (77)',
+    refused: 'Changes, and the contents of virtual hosts without permissions',
   },
 }
 
@@ -99,29 +82,25 @@ This page lists the RabbitMQ versions, features and broker configurations that r
 
 ## Versions
 
-- **RabbitMQ 3.8 to 4.3** are supported. A command that requires an unavailable feature fails before making changes and reports the
-  minimum version (exit code 69, or 2 for a plan). In a mixed-version cluster, every running node must support the feature.
+- **RabbitMQ 3.8 to 4.3** are supported. A command that needs a missing [feature](#features) changes nothing, and names the version that
+  has it. In a mixed-version cluster, every running node must have the feature.
 - **RabbitMQ 3.6** is supported for users, virtual hosts, permissions, policies, lists and status; for declaring, publishing, getting
   and purging; for \`dump\`, \`diff\`, \`apply\`, \`doctor\` and \`check_upgrade\`; and as the source cluster for \`migrate\`. Its message
   counts lag by several seconds, so rmqctl does not move messages or replace queues, and a plan that deletes a queue requires
   \`--allow-data-loss\`.
 - **Newer versions** are treated as the latest version listed below. \`doctor\` reports them as untested.
 
-The tests run the commands on ${testedVersions.join(', ')}.
-rmqctl treats LDAP users like HTTP backend users. Only logins and account lockout are tested with OpenLDAP, on 4.2.5.
+The tests run the commands on ${testedVersions.join(', ')}. The series 3.7 and 3.11 are untested.
 
 ## Features
 
-A version number indicates the first patch version that supports the feature. Listing an unsupported object type, such as operator
-policies on 3.6, returns an empty list.
+A feature that was backported has one version for each series.
 
 ${featureTable()}
 
 ## Configurations
 
 ${configurationTable()}
-
-Without statistics or the \`monitoring\` tag, rmqctl can detect only the version of the node that serves its requests.
 
 ## Preflight checks
 
@@ -135,6 +114,5 @@ requirements apply to the operation:
 - No resource alarm is in effect, and \`max-queues\` will not be exceeded.
 - The users to disconnect are internal users.
 
-\`--dry-run\` and \`migrate plan\` run the same checks and fail in the same way. If a plan lacks only an option such as
-\`--allow-data-loss\`, a [dry run](command-line.md#dry-runs) exits with 2, whereas \`migrate plan\` reports the option and succeeds.
+A [dry run](command-line.md#dry-runs) and \`migrate plan\` make the same checks.
 `

@@ -13,13 +13,10 @@ const sections: Record<ResourceName, {title: string; commands: string; notes: st
   queues: {
     title: 'Queues',
     commands: 'list_queues check_queue describe_queue',
-    notes: `- The other fields include \`consumers\`, \`memory\`, \`message_bytes\` and rates. For these, a command waits until a new queue has
-  statistics, unless the queue is exclusive or auto-delete.
-- The queue of an MQTT subscriber with QoS 0 never has statistics. It stores no messages, and counts as in use while it exists.
-- Only classic queues count their messages on request. The counts of **quorum queues and streams** are statistics; rabbitmqctl's also
-  lag, by up to five seconds. Before RabbitMQ 3.8, all counts, and the policy, are statistics.
-- Before 4.2.5, rmqctl derives \`operator_policy\` and \`effective_policy_definition\` from the current policies. It uses the statistics
-  if it cannot tell which operator policy applies, and before 3.13 for the members of a stream.`,
+    notes: `- The other fields include \`consumers\`, \`memory\`, \`message_bytes\` and rates. A new queue has none of these yet, so a command that
+  needs them waits for its first statistics.
+- Only classic queues count their messages on request. The counts of **quorum queues and streams** are statistics. Those of rabbitmqctl
+  lag too, by up to five seconds.`,
   },
   exchanges: {title: 'Exchanges', commands: 'list_exchanges describe_exchange', notes: ''},
   connections: {
@@ -27,16 +24,10 @@ const sections: Record<ResourceName, {title: string; commands: string; notes: st
     commands:
       'list_connections list_amqp10_connections list_mqtt_connections list_web_mqtt_connections list_stomp_connections close_all_connections status',
     notes: `- The other fields include \`state\`, \`channels\` and traffic.
-- A list of only tracked fields, such as \`list_connections name user\`, has a new connection at once: its port tells the protocol.
-  \`list_connections\` also has its \`state\` at once, unless there is an alarm: it is \`running\`, in which the connection has just opened.
-  For other fields, a list waits up to ${collectionDelay} for the new connections of its protocol.
-  Those that are opened during the wait do not prolong it.
-- A list also waits if the port is unknown, as it can be behind a proxy, and for AMQP 1.0, which has no port of its own. Before 4.0,
-  \`list_connections\` therefore waits if the AMQP 1.0 plugin is enabled, or if the user lacks the \`monitoring\` tag.
-- If statistics are disabled, \`list_connections\` prints only the tracked fields.
-- RabbitMQ 4.3 lists tracked connections only by user. With more than 24 users, with an external authentication backend, or for a
-  \`monitoring\` user, the rows come from the statistics instead, and \`close_all_connections\` first waits ${collectionDelay}.
-  There, the broker's own connections, as of a local shovel, always come from the statistics.`,
+- A new connection has only its tracked fields. \`list_connections name user\` therefore shows it at once, whereas a list of other
+  fields waits up to ${collectionDelay}.
+- RabbitMQ 4.3 lists tracked connections only by user. With many users, or with an external authentication backend, the rows come from the
+  statistics instead.`,
   },
   channels: {title: 'Channels', commands: 'list_channels', notes: ''},
   consumers: {title: 'Consumers', commands: 'list_consumers describe_queue', notes: ''},
@@ -48,9 +39,7 @@ const sections: Record<ResourceName, {title: string; commands: string; notes: st
   nodes: {
     title: 'Nodes',
     commands: 'status cluster_status list_nodes log_location plugins',
-    notes: `- The other fields include the uptime, network partitions, free disk space, and the memory and disk limits.
-- The running plugins of the serving node are current for an administrator, if the API
-  [has the node's configuration](compatibility.md#features). Otherwise they are statistics, as are alarms before 3.8.10.`,
+    notes: 'The other fields include the uptime, network partitions, free disk space, and the memory and disk limits.',
   },
   overview: {title: 'Cluster overview', commands: 'status cluster_status listeners', notes: ''},
 }
@@ -92,9 +81,8 @@ such as \`consumers\`, exist only in the broker's statistics. To read them right
 RMQCTL_WAIT_FOR_STATISTICS=1 rmqctl list_queues name messages consumers
 \`\`\`
 
-A command then waits ${delay} before it first reads statistics, and not at all if it reads none. That is one
-\`collect_statistics_interval\`, plus ${collectionDelay} for the broker to collect the metrics. For an administrator, rmqctl detects a longer
-interval. The wait counts towards \`--timeout\`. \`top\` and \`--watch\` do not wait, nor does a command that has already made a change.
+A command then waits ${delay} before it first reads [statistics](glossary.md#statistics), which is how long a change can take to reach
+them. The wait counts towards \`--timeout\`.
 
 Everything that this page does not list is current: users, permissions, virtual hosts, limits, bindings, policies, parameters,
 definitions, feature flags, the status of shovels, federation links and quorum queue replicas, and the results of health checks.

@@ -159,7 +159,8 @@ describe('the guides and the reference in help', () => {
     ['guides/kubernetes', 'Kubernetes'],
     ['getting-started', 'Getting started'],
     ['exit-codes', 'Exit codes'],
-    ['reference/rolling-restart', 'Rolling restart checks'],
+    ['reference/definitions', 'Definitions files'],
+    ['tls', 'TLS and self-signed certificates'],
   ])('include %s, but not in compatibility mode', async (name, title) => {
     expect((await run('help', name)).stdout.split('\n')[0]).toBe(title)
     expect(await runAs('rabbitmqctl', {}, 'help', name)).toMatchObject({exitCode: 64, stdout: ''})
@@ -168,7 +169,7 @@ describe('the guides and the reference in help', () => {
   it.each([
     ['messages', ['guides/messages', 'reference/messages']],
     ['upgrade', ['guides/upgrade']],
-    ['rolling-restart', ['reference/rolling-restart']],
+    ['definitions', ['guides/definitions', 'reference/definitions']],
     ['ssh', null],
   ])('that the name %s hides are named at its end', async (name, hidden) => {
     expect((await run('help', name)).stdout.match(/(?<=^See also: rmqctl help ).*/gm)).toEqual(hidden)
@@ -188,6 +189,7 @@ it.each(['move_messages', 'requeue_messages', 'apply', 'convert_queues'])(
 
 it.each([
   ['keep_creator_permissions', /mention it: .*configuration/],
+  ['self-signed', /mention it: tls/],
   ['zzzzz', /rmqctl help guides/],
   ['(((', /rmqctl help guides/],
 ])('points to the documentation for help %s', async (word, advice) => {

@@ -56,11 +56,12 @@ const prepared: Record<string, string> = {
     rmqctl await check_queue --vhost orders invoices --min consumers=1`,
 }
 
-/** Other tests run these pages, on a stock broker or on several nodes. */
+/** Other tests run these pages, on a stock broker, with TLS or on several nodes. */
 const excluded = [
   'README.md',
   'docs/getting-started.md',
   'docs/guides/docker.md',
+  'docs/guides/tls.md',
   'docs/guides/replace-rabbitmqctl.md',
   'docs/guides/clustering.md',
   'docs/guides/blue-green-migration.md',

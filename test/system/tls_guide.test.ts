@@ -1,0 +1,43 @@
+import {execFileSync} from 'node:child_process'
+import {copyFileSync, rmSync} from 'node:fs'
+import {join} from 'node:path'
+
+import {expect, it, onTestFinished} from 'vitest'
+import {CertificateAuthority} from '../helpers/certificates.js'
+import {startNode} from '../helpers/live/dedicated_brokers.js'
+import {GuideRunner} from '../helpers/live/guide_runner.js'
+import {pages} from '../helpers/pages.js'
+import {requireProgram} from '../helpers/programs.js'
+import {findUnusedPort} from '../helpers/servers.js'
+
+it('docs/guides/tls.md has examples that run on a broker with a self-signed certificate', async () => {
+  const clientCa = new CertificateAuthority()
+  onTestFinished(() => rmSync(clientCa.directory, {recursive: true}))
+  const client = clientCa.sign('client', 'DNS:client.example')
+  const [certfile, keyfile] = [join(clientCa.directory, 'broker.pem'), join(clientCa.directory, 'broker.key')]
+  const request = 'req -x509 -newkey rsa:2048 -nodes -subj /CN=mq -addext subjectAltName=DNS:mq.internal,IP:127.0.0.1'
+  execFileSync(requireProgram('openssl'), [...request.split(' '), '-out', certfile, '-keyout', keyfile], {
+    stdio: 'pipe',
+  })
+  const port = await findUnusedPort()
+  const settings = {
+    ip: '127.0.0.1',
+    port,
+    certfile,
+    keyfile,
+    cacertfile: clientCa.cert,
+    verify: 'verify_peer',
+    fail_if_no_peer_cert: false,
+  }
+  const broker = await startNode({
+    config: Object.entries(settings).map(([key, value]) => `management.ssl.${key} = ${value}`),
+  })
+  onTestFinished(() => broker.stop())
+
+  const guide = new GuideRunner({...broker, url: `https://127.0.0.1:${port}`}, pages['docs/guides/tls.md'] ?? '')
+  onTestFinished(guide.remove)
+  const files = {'ca.pem': certfile, 'client.pem': client.cert, 'client.key': client.key}
+  for (const [name, source] of Object.entries(files)) copyFileSync(source, join(guide.directory, name))
+  expect(guide.steps).not.toEqual([])
+  await guide.expectStepsToMatch()
+})
