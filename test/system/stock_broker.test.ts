@@ -74,8 +74,29 @@ async function expectSuccess(shell: GuideRunner, script: string): Promise<string
 }
 
 describe('a stock broker in a container', () => {
-  it.each(['README.md', 'docs/getting-started.md'])('runs the examples of %s', async (page) => {
-    await (await openShell(page)).expectStepsToMatch()
+  it('runs the examples of README.md', async () => {
+    const shell = await openShell('README.md')
+    const definitions = {
+      rmqctl: {vhost: 'orders'},
+      exchanges: [{name: 'failed', type: 'fanout'}],
+      queues: [{name: 'invoices'}, {name: 'parked'}],
+      bindings: [{source: 'failed', destination: 'parked'}],
+      policies: [
+        {name: 'retry', pattern: '^invoices$', definition: {'dead-letter-exchange': 'failed', 'max-length': 1000}},
+      ],
+    }
+    writeFileSync(join(shell.directory, 'orders.yaml'), JSON.stringify(definitions))
+    await expectSuccess(
+      shell,
+      `rmqctl add_vhost orders
+      rmqctl declare_queue -p orders invoices
+      seq 3 | rmqctl publish_message -p orders --routing-key invoices --each-line -`,
+    )
+    await shell.expectStepsToMatch()
+  })
+
+  it('runs the examples of docs/getting-started.md', async () => {
+    await (await openShell('docs/getting-started.md')).expectStepsToMatch()
   })
 
   it('is awaited with the command that an error suggests while it boots', async () => {
