@@ -103,6 +103,9 @@ describe('convert_queues', () => {
     ['stomp-subscription-a', {durable: false, auto_delete: true}, true],
     ['mqtt-subscription-aqos1', {}, false],
     ['replies', {exclusive: true}, false],
+    ['events', {messages: 3}, false],
+    ['events', {exclusive: true, messages: 3}, true],
+    ['events', {auto_delete: true, messages: 3}, true],
   ])('with %s %j of the same user, says whether disconnecting loses messages: %s', async (name, fields, isLoss) => {
     broker({
       queues: [createClassicQueue('tasks'), createClassicQueue(name, fields)],

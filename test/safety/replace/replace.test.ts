@@ -367,6 +367,33 @@ describe('apply --replace', {timeout: 600_000}, () => {
     expect(client.reconnects).toBeGreaterThan(0)
     await expectNoLoss(broker, vhost, client)
   })
+
+  it('disconnects a user only if its exclusive queues are empty', async ({onTestFinished}) => {
+    const vhost = 'exclusive'
+    await send('PUT', '/users/subscriber', {password: 's3cret', tags: ''})
+    await createVhost(broker, vhost, ['guest', 'subscriber'])
+    await send('PUT', `/queues/${vhost}/jobs`, {durable: true, arguments: {}})
+    const connection = await amqp.connect(`amqp://subscriber:s3cret@127.0.0.1:${broker.amqpPort}/${vhost}`)
+    connection.on('error', () => {})
+    onTestFinished(() => connection.close().catch(() => {}))
+    const channel = await connection.createConfirmChannel()
+    await channel.assertQueue('events', {exclusive: true})
+    const received: amqp.ConsumeMessage[] = []
+    for (const name of ['jobs', 'events']) await channel.consume(name, (message) => message && received.push(message))
+    for (const id of ['1', '2', '3']) channel.sendToQueue('events', Buffer.from(id))
+    await channel.waitForConfirms()
+    await waitForConsumers(broker, vhost, ['jobs', 'events'])
+    const file = join(directory, 'exclusive.json')
+    writeFileSync(file, JSON.stringify({rmqctl: {vhost}, queues: [{name: 'jobs', arguments: {'x-max-length': 99}}]}))
+    const replace = () => runRmqctlInNewProcess(broker, ['apply', '--replace', '--disconnect', file], asRmqctl)
+
+    expect(await replace()).toMatchObject({exitCode: 2, stdout: expect.stringContaining('subscription "events"')})
+    expect(received).toHaveLength(3)
+    channel.ackAll()
+    // The queue handles this after the acknowledgements.
+    await channel.checkQueue('events')
+    expect(await replace()).toMatchObject({exitCode: 0})
+  })
 })
 
 describe('convert_queues', {timeout: 120_000}, () => {

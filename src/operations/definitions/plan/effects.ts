@@ -18,7 +18,7 @@ import {predictBehaviour} from '../../../model/behaviour/compare.js'
 import {compareFutureQueues, compareKeptQueues} from '../../../model/behaviour/default_type.js'
 import {resolvePossiblePolicies} from '../../../model/effective_policy.js'
 import {replicaFields} from '../../../model/queue.js'
-import {describeOutage, isAvailable, sumOf} from '../../../model/queue_counts.js'
+import {countOf, describeOutage, isAvailable, sumOf} from '../../../model/queue_counts.js'
 import {deadLettersExcess} from '../../../model/risks/changes.js'
 import {type Risk, toRisk} from '../../../model/risks/risk.js'
 import type {QueueRecord, VhostState} from '../../../model/vhost_state.js'
@@ -363,8 +363,10 @@ async function fetchClientEffects(
   }
 }
 
-const isTemporarySubscription = ({name, exclusive, auto_delete}: QueueRecord) =>
-  Boolean(exclusive || auto_delete) && /^(mqtt|stomp)-subscription-/.test(name)
+/** Nearly every AMQP application has a temporary queue, as for replies, so one of those counts only with messages. */
+const isTemporarySubscription = (queue: QueueRecord) =>
+  Boolean(queue.exclusive || queue.auto_delete) &&
+  (/^(mqtt|stomp)-subscription-/.test(queue.name) || countOf(queue) !== 0)
 
 /** The clients of these users appear in no list now, but reconnect as soon as they are unblocked. */
 async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): Promise<{user: string}[]> {
