@@ -1,4 +1,4 @@
-import {readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 
 import {callApi} from '../../test/helpers/broker/api.js'
@@ -25,40 +25,25 @@ export async function measureChanges(broker: Broker, nodePath: string): Promise<
     {rmqctl: [nodePath, program, ...buildArgs(0)], rabbitmqctl: buildRabbitmqctlArgv(broker, ...buildArgs(0))},
     {runs: 10, env},
   )
-  const loop = writeBareLoop(broker)
   const batch = [nodePath, program, 'batch', '--parallel', `${concurrency}`, batchFile]
-  const batchTimings = timeCommands({bare: [nodePath, loop.file], batch}, {runs: 10, env})
-  const bareRate = changeCount / batchTimings.bare.median
+  const batchTimings = timeCommands({bare: [nodePath, writeBareLoop(broker)], batch}, {runs: 10, env})
   const rabbitmqctlRate = 1 / singleTimings.rabbitmqctl.median
-  const rates: Array<[name: string, aSecond: number]> = [
-    [`undici loop, ${changeCount} changes`, bareRate],
-    ['undici loop, excluding Node.js start-up', changeCount / loop.median()],
+  const rates: Array<[name: string, perSecond: number]> = [
+    [`undici loop, ${changeCount} changes`, changeCount / batchTimings.bare.median],
     [`rmqctl batch, ${changeCount} lines`, changeCount / batchTimings.batch.median],
     ['rmqctl, one process per change', 1 / singleTimings.rmqctl.median],
     ['rabbitmqctl, one process per change', rabbitmqctlRate],
   ]
-  const rows = rates.map(([name, rate]) => [
-    name,
-    rate.toFixed(1),
-    formatRatio(rate, bareRate),
-    formatRatio(rate, rabbitmqctlRate),
-  ])
-  return formatTable(['`set_permissions`', 'Changes per second', 'Ratio to undici loop', 'Ratio to rabbitmqctl'], rows)
+  const rows = rates.map(([name, rate]) => [name, rate.toFixed(1), formatRatio(rate, rabbitmqctlRate)])
+  return formatTable(['`set_permissions`', 'Changes per second', 'Ratio to rabbitmqctl'], rows)
 }
 
-/**
- * Writes a program that sends the same requests as the batch, with the same concurrency.
- *
- * @returns the program's path, and a function that reads the median duration of its loop, in seconds, after it has run
- */
-function writeBareLoop(broker: Broker): {file: string; median: () => number} {
+/** Writes a program that sends the same requests as the batch, with the same concurrency. Returns its path. */
+function writeBareLoop(broker: Broker): string {
   const file = join(broker.directory, 'bare_loop.cjs')
-  const timingsFile = join(broker.directory, 'bare_loop.txt')
-  rmSync(timingsFile, {force: true})
   writeFileSync(
     file,
-    `const {appendFileSync} = require('node:fs')
-const {Pool} = require(${JSON.stringify(undiciPath)})
+    `const {Pool} = require(${JSON.stringify(undiciPath)})
 const users = ${JSON.stringify(users)}
 const headers = {authorization: '${formatAuthorization(broker)}', 'content-type': 'application/json'}
 const body = JSON.stringify({configure: '.*', write: '.*', read: '.*'})
@@ -72,20 +57,8 @@ const change = async (i) => {
 const work = async (first) => {
   for (let i = first; i < ${changeCount}; i += ${concurrency}) await change(i)
 }
-const start = process.hrtime.bigint()
-Promise.all(Array.from({length: ${concurrency}}, (_, first) => work(first))).then(() => {
-  appendFileSync(${JSON.stringify(timingsFile)}, Number(process.hrtime.bigint() - start) / 1e9 + '\\n')
-  return pool.close()
-})
+Promise.all(Array.from({length: ${concurrency}}, (_, first) => work(first))).then(() => pool.close())
 `,
   )
-  const median = () => {
-    const durations = readFileSync(timingsFile, 'utf8')
-      .trim()
-      .split('\n')
-      .map(Number)
-      .sort((a, b) => a - b)
-    return durations[Math.floor(durations.length / 2)] as number
-  }
-  return {file, median}
+  return file
 }

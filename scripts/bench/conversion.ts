@@ -100,5 +100,5 @@ export async function measureConversion(broker: Broker, nodePath: string, worklo
     'Requests',
     'Memory',
   ]
-  return `RabbitMQ ${broker.version}, one run each.\n\n${formatTable(header, rows)}`
+  return `One run each.\n\n${formatTable(header, rows)}`
 }

@@ -1,15 +1,10 @@
-import {execFileSync, fork} from 'node:child_process'
-import {once} from 'node:events'
-import {setTimeout as sleep} from 'node:timers/promises'
+import {execFileSync} from 'node:child_process'
 
-import {statisticsDelayMs} from '../../src/client/data_sources.js'
 import type {Broker} from '../../test/helpers/broker/index.js'
-import {sendRequest} from '../../test/helpers/live/requests.js'
 import {findRabbitmqadminV2} from '../../test/helpers/rabbitmqadmin_v2.js'
 import {type Timing, type TimingOptions, timeCommands} from './hyperfine.js'
-import {measurePeakMemoryMb, measureUsage} from './peak_memory.js'
-import {majorVersion, type NodejsRuntime} from './runtimes.js'
-import {buildEnv, buildRabbitmqctlArgv, builds, declareQueues, formatAuthorization, program} from './subjects.js'
+import {measurePeakMemoryMb} from './peak_memory.js'
+import {buildEnv, buildRabbitmqctlArgv, builds, declareQueues, formatAuthorization} from './subjects.js'
 import {formatAsMs, formatMegabytes, formatRatio, formatTable} from './table.js'
 
 /** Each command line, its closest counterpart in rabbitmqadmin v2, and the object to delete before each run. */
@@ -51,7 +46,7 @@ function timeAll(argvs: string[][], options: TimingOptions) {
 }
 
 /** Measures the everyday commands against rabbitmqctl and rabbitmqadmin v2. */
-export async function measureEveryday(broker: Broker, runtimes: readonly NodejsRuntime[]): Promise<string> {
+export async function measureEveryday(broker: Broker, nodePath: string): Promise<string> {
   const env = buildEnv(broker.url, broker.directory)
   await declareQueues(broker, 0, 1)
   const curlDelete = [
@@ -65,7 +60,7 @@ export async function measureEveryday(broker: Broker, runtimes: readonly NodejsR
   const argvs: string[][] = []
   const prepare: Record<string, string[]> = {}
   for (const [line, adminLine, createdPath] of commands) {
-    const rmqctlArgvs = runtimes.flatMap(({file}) => builds.map((build) => [file, build, ...line.split(' ')]))
+    const rmqctlArgvs = builds.map((build) => [nodePath, build, ...line.split(' ')])
     for (const argv of [
       ...rmqctlArgvs,
       buildRabbitmqctlArgv(broker, ...line.split(' ')),
@@ -79,17 +74,15 @@ export async function measureEveryday(broker: Broker, runtimes: readonly NodejsR
   const rows = commands.map(([line, adminLine, createdPath]) => {
     const args = line.split(' ')
     const rabbitmqctlSeconds = getSeconds(buildRabbitmqctlArgv(broker, ...args))
-    const times = runtimes.flatMap(({file}) => [
-      formatBuilds((build) => formatAsMs(getSeconds([file, build, ...args]))),
-      formatBuilds((build) => formatRatio(getSeconds([file, build, ...args]), rabbitmqctlSeconds)),
-    ])
-    const measureMemory = (file: string, build: string) => {
+    const times = [
+      formatBuilds((build) => formatAsMs(getSeconds([nodePath, build, ...args]))),
+      formatBuilds((build) => formatRatio(getSeconds([nodePath, build, ...args]), rabbitmqctlSeconds)),
+    ]
+    const measureMemory = (build: string) => {
       if (createdPath) execFileSync('curl', [...curlDelete.slice(1), `${broker.url}/api${createdPath}`])
-      return measurePeakMemoryMb([file, build, ...args], env)
+      return measurePeakMemoryMb([nodePath, build, ...args], env)
     }
-    const memory = formatBuilds((build) =>
-      formatMegabytes(Math.max(...runtimes.map(({file}) => measureMemory(file, build)))),
-    )
+    const memory = formatBuilds((build) => formatMegabytes(measureMemory(build)))
     const [adminTime = 'not installed'] = buildAdminArgvs(broker, adminLine).map(getSeconds).map(formatAsMs)
     return [
       `\`${line.startsWith('list_') ? line : args.find((arg) => arg !== 'diagnostics')}\``,
@@ -99,62 +92,8 @@ export async function measureEveryday(broker: Broker, runtimes: readonly NodejsR
       adminTime,
     ]
   })
-  const header = runtimes.flatMap((runtime) => [`Node.js ${majorVersion(runtime)}`, 'Ratio to rabbitmqctl'])
-  return formatTable(['Command', 'rabbitmqctl', ...header, 'Peak memory', 'rabbitmqadmin v2'], rows)
-}
-
-/** Like `measureEveryday`, while the clients of `workload.ts` use the broker. */
-export async function measureEverydayUnderLoad(broker: Broker, runtime: NodejsRuntime): Promise<string> {
-  // hyperfine blocks this process, so the clients need their own.
-  const workload = fork(new URL('workload.ts', import.meta.url), [`${broker.amqpPort}`])
-  const exit = once(workload, 'exit').then(() => Promise.reject(new Error('The workload has ended early.')))
-  const describeWorkload = async () => {
-    workload.send('describe')
-    const [description] = await Promise.race([once(workload, 'message'), exit])
-    return description
-  }
-  try {
-    await describeWorkload()
-    await sleep(statisticsDelayMs)
-    const table = await measureEveryday(broker, [runtime])
-    return `${await describeWorkload()}\n\n${table}`
-  } finally {
-    workload.kill()
-  }
-}
-
-/** Measures `describe_queue` for a queue that has a dead-letter queue, among few and among many other queues. */
-export async function measureDescribeQueue(broker: Broker, {file}: NodejsRuntime): Promise<string> {
-  const env = buildEnv(broker.url, broker.directory)
-  const toArgv = (build: string): [string, ...string[]] => [file, build, 'describe_queue', 'orders.0']
-  const listArgv = [file, program, 'list_queues']
-  const adminArgvs = buildAdminArgvs(broker, 'queues show --name orders.0')
-  let declaredCount = 10
-  await declareQueues(broker, 0, declaredCount)
-  await sendRequest(broker, 'POST', '/bindings/%2F/e/amq.fanout/q/orders.1', {})
-  await sendRequest(broker, 'PUT', '/policies/%2F/dlx', {
-    pattern: '^orders\\.0$',
-    definition: {'dead-letter-exchange': 'amq.fanout'},
-  })
-  const rows: string[][] = []
-  for (const size of [declaredCount, 10_000]) {
-    for (let from = declaredCount; from < size; from += 500)
-      await declareQueues(broker, from, Math.min(from + 500, size))
-    declaredCount = size
-    await sleep(statisticsDelayMs)
-    const getSeconds = timeAll([...builds.map(toArgv), listArgv, ...adminArgvs], {runs: 10, env})
-    const [adminTime = 'not installed'] = adminArgvs.map(getSeconds).map(formatAsMs)
-    rows.push([
-      size.toLocaleString('en'),
-      formatBuilds((build) => formatAsMs(getSeconds(toArgv(build)))),
-      formatBuilds((build) => `${measureUsage(toArgv(build), env).requestCount}`),
-      formatBuilds((build) => formatMegabytes(measurePeakMemoryMb(toArgv(build), env))),
-      formatAsMs(getSeconds(listArgv)),
-      adminTime,
-    ])
-  }
   return formatTable(
-    ['Queues', '`describe_queue`', 'Requests', 'Peak memory', '`list_queues`', 'rabbitmqadmin v2'],
+    ['Command', 'rabbitmqctl', 'rmqctl', 'rmqctl : rabbitmqctl', 'rmqctl memory', 'rabbitmqadmin v2'],
     rows,
   )
 }

@@ -8,8 +8,6 @@ import {requireProgram} from '../../test/helpers/programs.js'
 export interface Timing {
   /** Wall-clock time in seconds. */
   median: number
-  /** CPU time in seconds, which depends less on machine load. */
-  cpu: number
 }
 
 export interface TimingOptions {
@@ -59,13 +57,7 @@ export function timeCommands<Name extends string>(
     })
     const timings = names.map((name, index) => {
       const commandResults = roundResults.map((results) => results[index] as HyperfineResult)
-      return [
-        name,
-        {
-          median: median(commandResults.flatMap(({times}) => times)),
-          cpu: median(commandResults.map(({user, system}) => user + system)),
-        },
-      ]
+      return [name, {median: median(commandResults.flatMap(({times}) => times))}]
     })
     return Object.fromEntries(timings) as Record<Name, Timing>
   } finally {
@@ -75,8 +67,6 @@ export function timeCommands<Name extends string>(
 
 interface HyperfineResult {
   times: number[]
-  user: number
-  system: number
 }
 
 const median = (numbers: number[]) => numbers.toSorted((a, b) => a - b)[Math.floor(numbers.length / 2)] as number

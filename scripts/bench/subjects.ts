@@ -1,4 +1,3 @@
-import {writeFileSync} from 'node:fs'
 import {createRequire} from 'node:module'
 import {join} from 'node:path'
 
@@ -15,13 +14,11 @@ export const builds = beforeDirectory ? [join(beforeDirectory, 'bin/run.cjs'), p
 export const undiciPath = createRequire(import.meta.url).resolve('undici')
 
 /** The request that `list_queues name messages` sends. */
-export const listQueuesPath =
+const listQueuesPath =
   '/api/queues/%2F?columns=name%2Cmessages%2Ctype%2Cstate%2Cmembers%2Conline&disable_stats=true&enable_queue_totals=true&sort='
 
-export const formatAuthorization = ({username, password}: Credentials) =>
+export const formatAuthorization = ({username, password}: Broker) =>
   `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
-
-type Credentials = Pick<Broker, 'username' | 'password'>
 
 /** Builds the environment of all measured programs. */
 export const buildEnv = (url: string, home: string): NodeJS.ProcessEnv => ({
@@ -30,40 +27,14 @@ export const buildEnv = (url: string, home: string): NodeJS.ProcessEnv => ({
   RMQCTL_URL: url,
 })
 
-/** Writes a ten-line script that sends one request with undici and validates nothing. Returns its path. */
-export function writeBaselineScript({
-  url,
-  directory,
-  ...credentials
-}: Pick<Broker, 'url' | 'directory'> & Credentials): string {
-  const file = join(directory, 'ten_lines.cjs')
-  writeFileSync(
-    file,
-    `const {request} = require(${JSON.stringify(undiciPath)})
-const main = async () => {
-  const headers = {authorization: '${formatAuthorization(credentials)}'}
-  const {body} = await request('${url}${listQueuesPath}', {headers})
-  const queues = await body.json()
-  const lines = queues.map(({name, messages}) => name + '\\t' + messages + '\\n')
-  process.stdout.write(lines.join(''))
-}
-main()
-`,
-  )
-  return file
-}
-
-/** Builds a curl command line that sends the same request, or another. */
-export const buildCurlArgv = (
-  {url, ...credentials}: Pick<Broker, 'url'> & Credentials,
-  path = listQueuesPath,
-): string[] => [
+/** Builds a curl command line that sends the same request as `list_queues`. */
+export const buildCurlArgv = (broker: Broker): string[] => [
   'curl',
   '--silent',
   '--fail',
   '--header',
-  `authorization: ${formatAuthorization(credentials)}`,
-  `${url}${path}`,
+  `authorization: ${formatAuthorization(broker)}`,
+  `${broker.url}${listQueuesPath}`,
 ]
 
 /** Builds a command line for hyperfine that runs the broker's rabbitmqctl, or rabbitmq-diagnostics for that topic. */
