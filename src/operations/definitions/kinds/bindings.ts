@@ -2,6 +2,7 @@ import * as bindings from '../../../client/api/bindings/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {withNullsAsText} from '../../../client/table_values.js'
 import type {JsonObject} from '../../../lib/json.js'
+import {bindingFields} from '../../../model/routing.js'
 import {createWithoutImport} from '../../state/topic_bindings.js'
 import {itemKeyOf, itemSchema, type Kind, listAcrossVhosts} from './kind.js'
 import {formatFieldValue, toMap} from './values.js'
@@ -47,12 +48,6 @@ export const binding: Kind = {
 }
 
 async function listWith(list: typeof bindings.listDeclared, client: HttpClient, vhost: string): Promise<JsonObject[]> {
-  const liveBindings = await list(client, vhost, [
-    'source',
-    'destination',
-    'destination_type',
-    'routing_key',
-    'arguments',
-  ])
+  const liveBindings = await list(client, vhost, bindingFields)
   return liveBindings.filter(({source}) => source !== '').map((each) => binding.normalize({...each, vhost}))
 }
