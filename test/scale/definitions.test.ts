@@ -1,5 +1,6 @@
 import {beforeAll, expect, it} from 'vitest'
 import type {Broker} from '../helpers/broker/index.js'
+import {meetsMinVersion} from '../helpers/broker/versions.js'
 import {measureCost, measureRoundTrips} from '../helpers/counting_proxy.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {startNodes} from '../helpers/live/dedicated_brokers.js'
@@ -63,4 +64,15 @@ it('diff of a small file takes few round trips', async () => {
   )
   const {roundTrips, requests} = await measureRoundTrips(broker.url, runThrough('diff', '-p', 'small', file))
   expect(roundTrips, requests.map(({line}) => line.slice(0, 100)).join('\n')).toBeLessThanOrEqual(7)
+})
+
+it('apply of a small file takes few round trips', async () => {
+  await sendRequest(broker, 'PUT', '/vhosts/news', {})
+  const file = writeDefinitionsFile(
+    '{exchanges: [{name: e}], queues: [{name: q}], bindings: [{source: e, destination: q}]}',
+  )
+  const {roundTrips, requests} = await measureRoundTrips(broker.url, runThrough('apply', '-p', 'news', file))
+  // With Mnesia, the type of the binding's exchange takes one more.
+  const target = meetsMinVersion('4.2', broker.version) ? 14 : 15
+  expect(roundTrips, requests.map(({line}) => line.slice(0, 100)).join('\n')).toBeLessThanOrEqual(target)
 })

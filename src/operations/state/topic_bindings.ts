@@ -12,7 +12,8 @@ import {ignoreError, onStatus, ToolError, UnknownOutcome} from '../../lib/errors
 import {mapConcurrently} from '../../lib/parallel.js'
 import {keyOf} from '../../model/topology.js'
 
-const shouldImport = cachePerClient(
+/** Whether topic bindings are created by import: `GET /api/whoami` and `GET /api/feature-flags` (cached). */
+export const importsTopicBindings = cachePerClient(
   async (client) => session.isAdministrator(await session.whoami(client)) && (await usesMnesia(client)),
 )
 
@@ -28,7 +29,7 @@ export async function selectBindingsToImport(
   client: HttpClient,
   bindings: readonly BindingIdentity[],
 ): Promise<BindingIdentity[]> {
-  if (bindings.length === 0 || !(await shouldImport(client))) return []
+  if (bindings.length === 0 || !(await importsTopicBindings(client))) return []
   const groups = groupValues(bindings, ({vhost, source}) => keyOf({vhost, name: source}))
   const selectIfTopic = async (group: BindingIdentity[]) => {
     const {vhost, source} = group[0] as BindingIdentity

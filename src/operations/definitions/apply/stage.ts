@@ -13,10 +13,10 @@ import {clock} from '../../../lib/clock.js'
 import {getOrCompute, groupBy} from '../../../lib/collections.js'
 import {HttpError, ignoreError, isDataError, isTransient, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {consumeConcurrently} from '../../../lib/parallel.js'
+import {consumeConcurrently, prefetch} from '../../../lib/parallel.js'
 import {fetchNodeChooser} from '../../placement.js'
-import {selectBindingsToImport} from '../../state/topic_bindings.js'
-import {permission, queue, vhost} from '../kinds/index.js'
+import {importsTopicBindings, selectBindingsToImport} from '../../state/topic_bindings.js'
+import {binding, permission, queue, vhost} from '../kinds/index.js'
 import {fetchItems, itemKeyOf, type Kind, toDefinition} from '../kinds/kind.js'
 import {toQueueDefinition} from '../kinds/queues.js'
 import {type Change, isPolicyKind, replacesQueue, vhostNameOf} from '../plan/plan.js'
@@ -137,7 +137,10 @@ async function writeWithoutImport(
 ): Promise<void> {
   const {client, outcomes, signal} = execution
   if (changes.length === 0 || changes.length > maxNamedObjects) return
-  const bindings = changes.filter(({kind}) => kind.category === 'bindings').map(({item}) => item as BindingIdentity)
+  // This saves the later stage of the bindings a round trip.
+  if (execution.changes.some(({kind, action}) => kind === binding && action === 'create'))
+    prefetch(importsTopicBindings(client))
+  const bindings = changes.filter(({kind}) => kind === binding).map(({item}) => item as BindingIdentity)
   // Some bindings need an import. If that cannot be determined, an import is the safe choice.
   if ((await selectBindingsToImport(client, bindings).catch(ignoreError(ToolError)))?.length !== 0) return
   const vhosts = new Set(execution.changes.filter(({kind}) => kind.isImportable).map(vhostNameOf))
