@@ -5,6 +5,7 @@ import {availabilityFields, completeMqttQos0Queue, countOf, hasStaleCounts} from
 import {keyOf} from '../../../model/topology.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
+import * as session from '../session/index.js'
 import {noStatistics, queueTotalsOnly} from '../statistics.js'
 import {clusterSupports, countNodes} from '../versions.js'
 import {assertNotHidden} from '../vhosts/access.js'
@@ -85,13 +86,15 @@ export const treatsDownQueuesAsMissing = async (client: HttpClient): Promise<boo
   !(await clusterSupports(client, 'bindingsOfDownQueues'))
 
 /**
- * Whether a 404 for a queue proves that it does not exist: `GET /api/overview` and `GET /api/exchanges/{vhost}/amq.default`.
+ * Whether a 404 for a queue proves that it does not exist: `GET /api/overview` and `GET /api/whoami` (cached), and
+ * `GET /api/exchanges/{vhost}/amq.default` unless the user is an administrator, from whom no virtual host is hidden.
  * False before 3.13, where a queue whose node is down also gets a 404, and appears only in listings.
  *
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function isNotFoundConclusive(client: HttpClient, vhost: string): Promise<boolean> {
-  if (await treatsDownQueuesAsMissing(client)) return false
-  await assertNotHidden(client, vhost)
+  const [mayBeDown, user] = await Promise.all([treatsDownQueuesAsMissing(client), session.whoami(client)])
+  if (mayBeDown) return false
+  if (!session.isAdministrator(user)) await assertNotHidden(client, vhost)
   return true
 }
