@@ -1,5 +1,7 @@
 import * as exchanges from '../../../client/api/exchanges/index.js'
-import {type FindableKind, itemSchema, listAcrossVhosts} from './kind.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import type {JsonObject} from '../../../lib/json.js'
+import {type FindableKind, itemSchema, type Kind, listAcrossVhosts} from './kind.js'
 import {toMap} from './values.js'
 
 const exchangeFields = ['name', 'type', 'durable', 'auto_delete', 'internal', 'arguments']
@@ -44,10 +46,7 @@ export const exchange: FindableKind = {
       const liveExchanges = await exchanges.list(client, vhost, exchangeFields)
       return liveExchanges.map((liveExchange) => exchange.normalize({...liveExchange, vhost}))
     }),
-  async find(client, {vhost, name}) {
-    const liveExchange = await exchanges.find(client, String(vhost), String(name))
-    return liveExchange && exchange.normalize({...liveExchange, vhost: vhost ?? ''})
-  },
+  find: (client, item) => findWith(exchanges.find, client, item),
   isBuiltIn: ({name}) => name === '' || String(name).startsWith('amq.'),
   isExemptFromPrune: ({internal, auto_delete, arguments: args}) =>
     internal === true || auto_delete === true || 'x-internal-purpose' in toMap(args),
@@ -55,4 +54,12 @@ export const exchange: FindableKind = {
   create: (client, {vhost, name, ...declaration}) =>
     exchanges.declare(client, String(vhost), String(name), declaration as exchanges.ExchangeDeclaration),
   remove: (client, {vhost, name}) => exchanges.remove(client, String(vhost), String(name)),
+}
+
+/** For `fetchItems`, if the caller has just found the virtual hosts: a missing exchange does not read its own again. */
+export const knownVhostExchange: Kind = {...exchange, find: (...args) => findWith(exchanges.findInKnownVhost, ...args)}
+
+async function findWith(find: typeof exchanges.find, client: HttpClient, {vhost, name}: JsonObject) {
+  const liveExchange = await find(client, String(vhost), String(name))
+  return liveExchange && exchange.normalize({...liveExchange, vhost: vhost ?? ''})
 }

@@ -7,6 +7,7 @@ import type {VhostState} from '../../../model/vhost_state.js'
 import {temporaryObjectName} from '../../replace/item.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {isRmqctlObject} from '../../temporary.js'
+import {knownVhostExchange} from '../kinds/exchanges.js'
 import {binding, exchange, kinds, parameter, policy, queue, vhost} from '../kinds/index.js'
 import {type DefinitionItem, fetchItems, isInVhost, itemKeyOf, type Kind} from '../kinds/kind.js'
 import {findExportedParameters} from '../kinds/parameters.js'
@@ -72,7 +73,8 @@ export async function fetchLiveState(client: HttpClient, scope: Scope): Promise<
     const named = selectItems(kind).filter((item) => !isInVhost(kind) || vhosts.includes(String(item.vhost)))
     // An interrupted replacement may have left a temporary queue without a journal.
     const temporaryQueues = kind === queue ? named.map(toTemporaryQueue) : []
-    return (await Promise.all([named, temporaryQueues].map((each) => fetchItems(client, kind, each)))).flat()
+    const reader = kind === exchange ? knownVhostExchange : kind
+    return (await Promise.all([named, temporaryQueues].map((each) => fetchItems(client, reader, each)))).flat()
   }
   const fetchListed = async (kind: Kind) => {
     if (isInVhost(kind) && vhosts.length === 0) return []
