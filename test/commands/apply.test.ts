@@ -90,7 +90,8 @@ describe('apply', () => {
 
   it.each([
     ['increases the size of its imports if the broker is fast', 0, [200, 700]],
-    ['keeps a minimum size if every import is slow', 3000, [200, 200, 200, 200, 100]],
+    ['increases the size of its imports despite a high fixed cost', 2000, [200, 400, 300]],
+    ['keeps a minimum size if every import is slow', 6000, [200, 200, 200, 200, 100]],
   ])('%s', async (_, durationMs, expected) => {
     useFakeClock()
     const sizes: number[] = []

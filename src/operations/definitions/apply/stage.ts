@@ -30,8 +30,11 @@ import {ChangeWithheld, checkObjects, checkRisks, type Execution, guardChanges, 
 const minImportSize = 200
 const maxImportSize = 5000
 
-/** The intended duration of one definitions import, short enough to show progress and to stop the run between imports. */
-const targetImportDurationMs = 2000
+/**
+ * The intended duration of one definitions import, short enough to show progress, to stop the run between imports and to
+ * avoid the notice of a slow response. Each import costs a two-core broker with 10,000 to 20,000 queues 0.6 s (4.2.5).
+ */
+const targetImportDurationMs = 4000
 
 /** Whether a change updates only the default queue type of a virtual host in which `allChanges` replaces queues. */
 export const isDefaultTypeSwitch = (
