@@ -5,8 +5,8 @@ import {join} from 'node:path'
 import {callApi} from '../../test/helpers/broker/api.js'
 import type {Broker} from '../../test/helpers/broker/index.js'
 import {timeCommands} from './hyperfine.js'
-import {measurePeakMemoryMb} from './peak_memory.js'
-import {buildEnv, buildRabbitmqctlArgv, program} from './subjects.js'
+import {measurePeakMemoryMb, measureUsage} from './peak_memory.js'
+import {buildEnv, buildRabbitmqctlArgv, declareQueues, program} from './subjects.js'
 import {formatMegabytes, formatRatio, formatTable} from './table.js'
 
 const vhost = 'bench'
@@ -43,47 +43,47 @@ function timeOnce([file = '', ...args]: readonly string[], env: NodeJS.ProcessEn
   return {median: (performance.now() - start) / 1000}
 }
 
-/** Measures `apply` against rabbitmqctl's import of the same file, and `diff` against its export. */
+function formatRow(
+  name: string,
+  rmqctlTiming: {median: number},
+  rabbitmqctlTiming: {median: number},
+  megabytes: number,
+) {
+  const times = [rmqctlTiming, rabbitmqctlTiming].map(({median}) => `${median.toFixed(1)} s`)
+  return [name, ...times, formatRatio(rmqctlTiming.median, rabbitmqctlTiming.median), formatMegabytes(megabytes)]
+}
+
+/**
+ * Measures `apply` against rabbitmqctl's import of the same file, and `diff` against its export. The broker must be
+ * empty, because the export has all virtual hosts, and other queues slow down every import.
+ */
 export async function measureDefinitions(broker: Broker, nodePath: string, size: number): Promise<string> {
   const env = buildEnv(broker.url, broker.directory)
   const file = join(broker.directory, 'definitions.json')
   writeFileSync(file, JSON.stringify(createDefinitions(size)))
   const buildRmqctlArgv = (command: string) => [nodePath, program, command, file] as const
   const deleteVhost = () => callApi(broker, 'DELETE', `/vhosts/${vhost}`)
-  await deleteVhost()
-  const importTiming = timeOnce(buildRabbitmqctlArgv(broker, 'import_definitions', file), env)
-  await deleteVhost()
-  const applyMemoryMb = measurePeakMemoryMb(buildRmqctlArgv('apply'), env)
-  await deleteVhost()
-  const applyTiming = timeOnce(buildRmqctlArgv('apply'), env)
+  const measureApply = async (name: string) => {
+    // rabbitmqctl calls its import asynchronous, but returns only when all objects exist (4.2.5).
+    const importTiming = timeOnce(buildRabbitmqctlArgv(broker, 'import_definitions', file), env)
+    await deleteVhost()
+    const {seconds, memoryMb} = measureUsage(buildRmqctlArgv('apply'), env)
+    return formatRow(name, {median: seconds}, importTiming, memoryMb)
+  }
+
+  const emptyRow = await measureApply('`apply` to an empty broker, `import_definitions`')
   const exportFile = join(broker.directory, 'export.json')
-  const diffTimings = timeCommands(
+  const {rmqctl, rabbitmqctl} = timeCommands(
     {rabbitmqctl: buildRabbitmqctlArgv(broker, 'export_definitions', exportFile), rmqctl: [...buildRmqctlArgv('diff')]},
     {runs: 5, env},
   )
   const diffMemoryMb = measurePeakMemoryMb(buildRmqctlArgv('diff'), env)
+  const diffRow = formatRow('`diff` without differences, `export_definitions`', rmqctl, rabbitmqctl, diffMemoryMb)
   await deleteVhost()
-  const formatRow = (
-    name: string,
-    rmqctlTiming: {median: number},
-    rabbitmqctlTiming: {median: number},
-    megabytes: number,
-  ) => [
-    name,
-    ...[rmqctlTiming, rabbitmqctlTiming].map(({median}) => `${median.toFixed(1)} s`),
-    formatRatio(rmqctlTiming.median, rabbitmqctlTiming.median),
-    formatMegabytes(megabytes),
-  ]
+  await declareQueues(broker, 0, size)
+  const crowdedRow = await measureApply(`The same on a broker with ${size.toLocaleString('en')} other queues`)
   return formatTable(
     ['Operation', 'rmqctl', 'rabbitmqctl', 'rmqctl : rabbitmqctl', 'rmqctl memory'],
-    [
-      formatRow('`apply` to an empty virtual host, `import_definitions`', applyTiming, importTiming, applyMemoryMb),
-      formatRow(
-        '`diff` without differences, `export_definitions`',
-        diffTimings.rmqctl,
-        diffTimings.rabbitmqctl,
-        diffMemoryMb,
-      ),
-    ],
+    [emptyRow, crowdedRow, diffRow],
   )
 }
