@@ -53,4 +53,4 @@ export const lifetimeFields = ['exclusive', 'auto_delete']
 export const indexByKey = (queues: readonly Queue[]) => new Map(queues.map((queue) => [keyOf(queue), queue]))
 
 /** Whether an item of `GET /api/queues` is deleted when its client leaves. */
-export const isTiedToClient = (queue: Queue) => Boolean(queue.exclusive || queue.auto_delete)
+export const isTiedToClient = (queue: Partial<Queue>) => Boolean(queue.exclusive || queue.auto_delete)

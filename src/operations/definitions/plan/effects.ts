@@ -1,6 +1,7 @@
 import * as overview from '../../../client/api/overview.js'
 import * as permissions from '../../../client/api/permissions/index.js'
 import * as queues from '../../../client/api/queues/index.js'
+import {isTiedToClient} from '../../../client/api/queues/request.js'
 import {treatsDownQueuesAsMissing} from '../../../client/api/queues/single.js'
 import {listWithUnknownBindings} from '../../../client/api/queues/unavailable.js'
 import * as session from '../../../client/api/session/index.js'
@@ -365,8 +366,7 @@ async function fetchClientEffects(
 
 /** Nearly every AMQP application has a temporary queue, as for replies, so one of those counts only with messages. */
 const isTemporarySubscription = (queue: QueueRecord) =>
-  Boolean(queue.exclusive || queue.auto_delete) &&
-  (/^(mqtt|stomp)-subscription-/.test(queue.name) || countOf(queue) !== 0)
+  isTiedToClient(queue) && (/^(mqtt|stomp)-subscription-/.test(queue.name) || countOf(queue) !== 0)
 
 /** The clients of these users appear in no list now, but reconnect as soon as they are unblocked. */
 async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): Promise<{user: string}[]> {
