@@ -20,8 +20,6 @@ interface Job {
   rabbitmqadmin?: string
   /** The one request that curl sends for it: a method, a path and a body. */
   request?: [method: string, path: string, body?: object]
-  /** The round trips of the shortest safe sequence of requests, for an everyday command. */
-  floor?: number
   /** The request that precedes each run. */
   reset?: [method: string, path: string, body?: object]
   timeoutSeconds?: number
@@ -36,30 +34,26 @@ const jobs: Job[] = [
     isNative: true,
     rabbitmqadmin: '-V small queues list',
     request: ['GET', `/queues/small?${totals}`],
-    floor: 1,
   },
-  {rmqctl: 'list_queues --all-vhosts', request: ['GET', `/queues?${totals}`], floor: 1},
+  {rmqctl: 'list_queues --all-vhosts', request: ['GET', `/queues?${totals}`]},
   {
     rmqctl: 'list_connections -p small',
     rabbitmqadmin: 'connections list',
     request: ['GET', '/vhosts/small/connections'],
-    floor: 3,
   },
-  {rmqctl: 'status', isNative: true, rabbitmqadmin: 'show overview', request: ['GET', '/overview'], floor: 2},
-  {rmqctl: 'cluster_status', isNative: true, rabbitmqadmin: 'nodes list', request: ['GET', '/nodes'], floor: 1},
+  {rmqctl: 'status', isNative: true, rabbitmqadmin: 'show overview', request: ['GET', '/overview']},
+  {rmqctl: 'cluster_status', isNative: true, rabbitmqadmin: 'nodes list', request: ['GET', '/nodes']},
   {
     rmqctl: 'diagnostics check_running',
     isNative: true,
     rabbitmqadmin: 'health_check protocol_listener --protocol amqp',
     request: ['GET', '/health/checks/protocol-listener/amqp'],
-    floor: 1,
   },
   {
     rmqctl: 'add_vhost new',
     isNative: true,
     rabbitmqadmin: 'vhosts declare --name new',
     request: ['PUT', '/vhosts/new', {}],
-    floor: 4,
     reset: ['DELETE', '/vhosts/new'],
   },
   {
@@ -67,19 +61,16 @@ const jobs: Job[] = [
     isNative: true,
     rabbitmqadmin: '-V small permissions declare --user app-0 --configure .* --write .* --read .*',
     request: ['PUT', '/permissions/small/app-0', fullAccess],
-    floor: 1,
   },
   {
     rmqctl: 'check_queue -p large work.9 messages=0',
     rabbitmqadmin: '-V large queues show --name work.9',
     request: ['GET', `/queues/large/work.9?${totals}`],
-    floor: 1,
   },
   {
     rmqctl: 'declare_queue -p large new',
     rabbitmqadmin: '-V large queues declare --name new --type classic',
     request: ['PUT', '/queues/large/new', {durable: true}],
-    floor: 3,
     reset: ['DELETE', '/queues/large/new'],
   },
   {
@@ -87,7 +78,6 @@ const jobs: Job[] = [
     isNative: true,
     rabbitmqadmin: '-V large queues delete --name new',
     request: ['DELETE', '/queues/large/new'],
-    floor: 2,
     reset: ['PUT', '/queues/large/new', {durable: true}],
   },
   {
@@ -308,7 +298,6 @@ export async function measureScale(broker: Broker, nodeFile: string): Promise<st
       title,
       far.formatOurs(({seconds}) => formatSeconds(seconds)),
       far.formatOurs(({roundTrips}) => `${roundTrips}`),
-      `${job.floor ?? ''}`,
       ...far.formatOthers(({seconds}) => formatSeconds(seconds)),
     ])
     console.error(`${rows.near.at(-1)?.join(' | ')}\n${rows.far.at(-1)?.join(' | ')}`)
@@ -320,7 +309,7 @@ export async function measureScale(broker: Broker, nodeFile: string): Promise<st
     'On loopback. The CPU time of the broker for the other tools is in parentheses:',
     formatTable(['Command', 'Time', 'Broker CPU', 'Responses', 'Peak memory', ...tools], rows.near),
     'With a round-trip time of 100 ms:',
-    formatTable(['Command', 'Time', 'Round trips', 'Shortest safe sequence', ...tools], rows.far),
+    formatTable(['Command', 'Time', 'Round trips', ...tools], rows.far),
     'Restoring 1,000 messages to an otherwise empty broker, with a round-trip time of 50 ms:',
     restores,
   ].join('\n\n')
