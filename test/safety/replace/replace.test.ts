@@ -205,6 +205,8 @@ describe('apply --replace', {timeout: 600_000}, () => {
       const run = runRmqctlInNewProcess(broker, ['apply', '--replace', '--allow-data-loss', file], asRmqctl)
       await expect.poll(listWork, {timeout: 120_000, interval: 20}).not.toEqual([])
       process.kill(pid, 'SIGKILL')
+      // In a move, the first run would wait for the restart and could finish, which leaves the second nothing to do.
+      if (listWork === listTemporaryObjects) await run
       await cluster.restart(broker)
       await run
     }
