@@ -26,13 +26,17 @@ export async function runCtl(node: Broker, ...args: string[]): Promise<string> {
 export const findPid = async (node: Broker): Promise<number> =>
   Number(await runCtl(node, 'eval', 'list_to_integer(os:getpid()).'))
 
+/** Kills a node with SIGKILL, and waits until its process is gone. */
+export async function killNode(node: Broker): Promise<void> {
+  const pid = await findPid(node)
+  process.kill(pid, 'SIGKILL')
+  await vi.waitUntil(() => !existsSync(`/proc/${pid}`), clusterPollOptions)
+}
+
 /** Takes a node down, and waits until `observer`, another node of its cluster, has noticed. */
 export async function takeDown(node: Broker, outage: Outage, observer: Broker): Promise<void> {
-  if (outage === 'kill -9') {
-    const pid = await findPid(node)
-    process.kill(pid, 'SIGKILL')
-    await vi.waitUntil(() => !existsSync(`/proc/${pid}`), clusterPollOptions)
-  } else await runCtl(node, outage)
+  if (outage === 'kill -9') await killNode(node)
+  else await runCtl(node, outage)
   await waitForNode(observer, {name: node.node, running: false})
 }
 
