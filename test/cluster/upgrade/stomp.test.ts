@@ -3,6 +3,7 @@ import {connect} from 'node:net'
 import {describe, expect, it, onTestFinished} from 'vitest'
 import {findFreePorts} from '../../helpers/broker/ports.js'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
+import {killNode} from '../../helpers/live/nodes.js'
 import {listNames, UpgradeFixture} from './upgrade_fixture.js'
 
 const permit = 'deprecated_features.permit.transient_nonexcl_queues = true'
@@ -34,7 +35,8 @@ describe('check_upgrade with a STOMP subscriber, from 4.2.5 to 4.3', {timeout: 4
     expect(findings).toMatchObject([{category: 'blocker', message: expect.stringContaining(permit)}])
     expect(listNames(upgrade.predicted('stomp-subscriptions'))).toEqual([expect.stringMatching(/^stomp-subscription-/)])
 
-    await upgrade.stop(node)
+    // A node that shuts down starts to delete the auto-delete queue, and sometimes finishes in time.
+    await killNode(node)
     expect(await upgrade.boot(node, '4.3')).toMatch(
       /failed_to_deny_deprecated_features,\s*\[transient_nonexcl_queues\]/,
     )
