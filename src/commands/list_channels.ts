@@ -47,7 +47,7 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
     ),
     connection: pidSubstitute<Channel>(
       ['connection_details.name', 'node'],
-      ({connection_details: {name} = {name: ''}, isShared}) => (isShared ? null : encodeConnectionName(name)),
+      ({connection_details: {name} = {}, isShared}) => (!name || isShared ? null : encodeConnectionName(name)),
     ),
     pid: pidColumn<Channel>(['node'], ({node}) => node),
   } satisfies Columns<Channel>

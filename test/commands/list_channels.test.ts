@@ -82,6 +82,11 @@ describe('list_channels', () => {
     })
   })
 
+  it.each([[{}], [[]]])('leaves the connection empty while the statistics lack it: %j', async (details) => {
+    get('name,connection_details.name,node,number').reply(200, [{...channel, connection_details: details}])
+    expect(await run('-s', 'list_channels', 'connection', 'number')).toEqual({exitCode: 0, stdout: '\t2\n', stderr: ''})
+  })
+
   it('refuses an unknown column before any request', async () => {
     const {exitCode, stdout, stderr} = await run('list_channels', 'name,peer_host')
     expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})

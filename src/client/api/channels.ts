@@ -23,7 +23,8 @@ export interface Channel {
   global_prefetch_count?: number
   idle_since?: string
   message_stats?: PollCounters & {publish?: number}
-  connection_details?: {name: string}
+  /** Empty while the connection is not in the statistics, because it has just been opened or closed. */
+  connection_details?: {name?: string}
   /** The client-provided name of the connection. Added by `connections.withClientNames`. */
   user_provided_name?: string
   /** Whether another node has a connection of the same name. Added by `connections.listWithSharedNames`. */

@@ -83,8 +83,8 @@ export const listWithGlobalPrefetch = (
 ): string[] =>
   !supports(version, 'globalPrefetchReport')
     ? connections.flatMap(({name, client_properties: details}) => (details?.product === 'py-amqp' ? [name] : []))
-    : allChannels.flatMap(({global_prefetch_count: limit, connection_details: details}) =>
-        limit && details ? [details.name] : [],
+    : allChannels.flatMap(({name, global_prefetch_count: limit, connection_details: details}) =>
+        limit ? [details?.name ?? name] : [],
       )
 
 /** Omits the consumers of streams, and those without a user. */

@@ -877,6 +877,11 @@ describe('the upgrade rules', () => {
     expect(listQosRules([globally('one')])).toEqual(['global-prefetch'])
   })
 
+  it.each([[{}], [undefined]])('report global QoS of a channel whose connection is unknown: %j', (details) => {
+    const channels = [{...globally('one'), connection_details: details}] as ChannelSnapshot[]
+    expect(listRules('3.13.7', '4.3', {channels})).toContain('global-prefetch')
+  })
+
   it('ignore the queues of MQTT clients up to 3.11, which are exclusive later', () => {
     const queues = [queue('mqtt-subscription-aqos0', {durable: false, auto_delete: true})]
     const rules = (from: string) => examine(from, '4.3', {queues}).map(({rule}) => rule)
