@@ -1,4 +1,4 @@
-import {readFileSync, writeFileSync} from 'node:fs'
+import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import amqp, {type ChannelModel} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
@@ -8,6 +8,7 @@ import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.j
 import {waitForBroker} from '../helpers/live/clients.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
+import {UpgradeFixture} from './upgrade/upgrade_fixture.js'
 
 const version = inject('version')
 const hasMirroring = !isVersionAtLeast('4.0')
@@ -158,11 +159,6 @@ describe.skipIf(isNewest)('check_upgrade on an older version', () => {
 })
 
 describe.runIf(isNewest)('a node of 4.3', () => {
-  const configure = (change: (text: string) => string) => {
-    const file = join(broker.directory, broker.node.replace(/@.*/, ''), 'rabbitmq.conf')
-    writeFileSync(file, change(readFileSync(file, 'utf8')))
-  }
-  const output = () => readFileSync(join(broker.directory, 'output.log'), 'utf8')
   const locator = {arguments: {'x-queue-master-locator': 'client-local'}}
 
   it('has nothing to upgrade', async () => {
@@ -173,15 +169,15 @@ describe.runIf(isNewest)('a node of 4.3', () => {
   it('does not start with a queue that is neither durable nor exclusive, unless it permits them', async () => {
     await declare('located', locator)
     await declare('tmp', {durable: false})
-    configure((text) => text.replace(permit('transient_nonexcl_queues'), ''))
-    await broker.rabbitmqctl('shutdown')
-    const firstRestart = cluster.restart(broker)
-    await waitForBroker('refuse to start', async () =>
-      /failed_to_deny_deprecated_features.*transient_nonexcl_queues/s.test(output()),
+    const upgrade = new UpgradeFixture(cluster)
+    upgrade.removeSettings(broker, permit('transient_nonexcl_queues'))
+    await upgrade.stop(broker)
+    expect(await upgrade.boot(broker, version)).toMatch(
+      /failed_to_deny_deprecated_features,\s*\[transient_nonexcl_queues\]/,
     )
-    configure((text) => text.replace(permit('queue_master_locator'), permit('transient_nonexcl_queues')))
-    await cluster.restart(broker)
-    await firstRestart
+    upgrade.removeSettings(broker, permit('queue_master_locator'))
+    upgrade.addSettings(broker, permit('transient_nonexcl_queues'))
+    expect(await upgrade.boot(broker, version)).toBe('started')
   })
 
   it('keeps a queue with x-queue-master-locator, but creates none', async () => {
