@@ -29,8 +29,11 @@ if (problem) {
   )
 } else {
   const catalogue = JSON.parse(readFileSync(inRoot('test/data/catalogue.json'), 'utf8'))
+  // The suite `slow` compares random commands, which would change the page with every run.
   const comparisons = matrixVersions.map((version) =>
-    projects.filter((project) => project.version === version).flatMap(({name}) => results.get(name)?.comparisons ?? []),
+    projects
+      .filter((project) => project.version === version && project.name !== `${version} slow`)
+      .flatMap(({name}) => results.get(name)?.comparisons ?? []),
   )
   const commits = [...results.values()].flatMap((result) => result?.commit ?? [])
   writeFileSync(inRoot('docs/internals/parity.md'), parityPage(catalogue, matrixVersions, comparisons, commits))
