@@ -26,27 +26,26 @@ const bindingCount = hugeSize.queues * (hugeSize.bindingsPerQueue + 1) + 300
 const wideColumns =
   'name user vhost peer_host peer_port host port state channels protocol client_properties recv_oct send_oct'
 
-describe('with 100,000 queues and connections and 1,000,000 bindings', () => {
+describe('with 100,000 queues and connections and 1,000,000 bindings, a command finishes in under 500 MB', () => {
   it.each([
     ['doctor', /No problems found/],
     ['check_upgrade 4.3', /No blockers found/],
-  ])('%s finishes in under 500 MB', async (commandLine, output) => {
+  ])('%s', async (commandLine, output) => {
     const {stdout, megabytes} = await run(commandLine)
     expect(stdout).toMatch(output)
     expect(megabytes).toBeLessThan(500)
   })
 
   it.each([
-    ['list_queues --all-vhosts', 500, hugeSize.queues],
-    // One response has 440,000 bindings. The peak varies around 490 MB from run to run, and can exceed 500.
-    ['list_bindings --all-vhosts', 525, bindingCount],
+    ['list_queues --all-vhosts', hugeSize.queues],
+    ['list_bindings --all-vhosts', bindingCount],
     // An empty line follows each object.
-    ['list_bindings --all-vhosts --formatter json_stream', 525, 2 * bindingCount],
-    ['list_channels', 500, hugeSize.connections * hugeSize.channelsPerConnection],
-    [`list_connections ${wideColumns}`, 500, hugeSize.connections],
-  ])('%s finishes in under %i MB', async (commandLine, maxMegabytes, rowCount) => {
+    ['list_bindings --all-vhosts --formatter json_stream', 2 * bindingCount],
+    ['list_channels', hugeSize.connections * hugeSize.channelsPerConnection],
+    [`list_connections ${wideColumns}`, hugeSize.connections],
+  ])('%s', async (commandLine, rowCount) => {
     const {stdout, megabytes} = await run(`${commandLine} --silent`)
     expect(stdout.split('\n').length - 1).toBe(rowCount)
-    expect(megabytes).toBeLessThan(maxMegabytes)
+    expect(megabytes).toBeLessThan(500)
   })
 })
