@@ -29,6 +29,8 @@ interface QueueUsers {
   subscription?: string | undefined
 }
 
+export const noQueueUsers: QueueUsers = {users: [], receivers: []}
+
 /**
  * The clients of a replaced queue must stay disconnected, because they may lose unacknowledged deliveries, and messages
  * that they publish or dead-letter through the default exchange.
@@ -61,7 +63,7 @@ export async function fetchClientEffects(
     ? await listPublishers(client, before.facts.vhost, await hasRates(client))
     : []
   const subscriptions = before.queues.filter(isTemporarySubscription).map(({name}) => name)
-  return (change: Change): Effects & QueueUsers => {
+  return (change: Change): Effects & {queueUsers: QueueUsers} => {
     const name = String(change.item.name)
     const activity = activities.get(name)
     const sources = listSourcesWithWorkers(change)
@@ -70,10 +72,9 @@ export async function fetchClientEffects(
       ...(hasBoundSource(change) ? publishers.map(({user}) => user) : []),
     ]
     const users = [...new Set([...(activity?.users ?? []), ...sourceUsers, ...otherUsers])]
+    const subscription = subscriptions.find((each) => activities.get(each)?.users.some((user) => users.includes(user)))
     return {
-      receivers: activity?.users ?? [],
-      users,
-      subscription: subscriptions.find((each) => activities.get(each)?.users.some((user) => users.includes(user))),
+      queueUsers: {users, receivers: activity?.users ?? [], subscription},
       blockedSources: new Map(sources.map((source) => [source.name, source.consumerCount])),
       ...(activity && predictBehaviour(before.queueState(name), after.queueState(name), activity, declarations)),
     }
@@ -111,6 +112,7 @@ export async function describeClientLosses(
     : `may have clients that lose messages, because ${caller.name} cannot list their connections: use a user with the monitoring tag`
 }
 
+/** Returns the users whom a replacement must block, or no effect if the queue has no clients. */
 export function toBlockingEffects({users, receivers}: QueueUsers, callerName: string): Effects {
   const blockedUsers = users.filter((user) => user !== callerName)
   // The caller is never blocked, but its consumers are cancelled with their queue.

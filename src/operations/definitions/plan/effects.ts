@@ -33,7 +33,7 @@ import {itemKeyOf, nameOf} from '../kinds/kind.js'
 import {hasPluginType} from '../kinds/queues.js'
 import {quote} from '../load/naming.js'
 import {loadAffectedState} from './affected_state.js'
-import {describeClientLosses, fetchClientEffects, toBlockingEffects} from './client_effects.js'
+import {describeClientLosses, fetchClientEffects, noQueueUsers, toBlockingEffects} from './client_effects.js'
 import {fetchLinkRisks} from './links.js'
 import {fetchVhostContents, toResourceRef} from './live_state.js'
 import {
@@ -122,13 +122,7 @@ async function analyseVhost(
   const changes: Change[] = []
   const clientRisks: Risk[] = []
   for (const each of planned) {
-    const {
-      users = [],
-      receivers = [],
-      subscription,
-      ...behaviour
-    } = (replacesQueue(each) && findClientEffects?.(each)) || {}
-    const queueUsers = {users, receivers, subscription}
+    const {queueUsers = noQueueUsers, ...behaviour} = (replacesQueue(each) && findClientEffects?.(each)) || {}
     const change = withEffects(each, {
       ...findStateEffects(each),
       ...behaviour,
