@@ -1,3 +1,4 @@
+import {randomBytes} from 'node:crypto'
 import type {Socket} from 'node:net'
 
 import {describe, expect, it, vi} from 'vitest'
@@ -54,6 +55,17 @@ describe('a connection', () => {
       }),
     )
     expect(await open(`http://127.0.0.1:${port}`).getText('/auth')).toBe('äb')
+  })
+
+  it('delivers exactly the bytes of a body that arrives in small and large chunks', async () => {
+    const chunks = [1, 1, 1, 5000, 7, 300_000, 1].map((size) => randomBytes(size))
+    const port = await servers.http((_request, response) => {
+      for (const chunk of chunks) response.write(chunk)
+      response.end()
+    })
+    const bodies: string[] = []
+    await open(`http://127.0.0.1:${port}`).sendRaw('GET', '/x', undefined, (body) => bodies.push(body.toString('hex')))
+    expect(bodies).toEqual([Buffer.concat(chunks).toString('hex')])
   })
 
   const broken: Array<[string, (socket: Socket) => void, RegExp]> = [
