@@ -18,8 +18,10 @@ it.runIf(canMount)(
     const nameServer = createSocket('udp4')
     onTestFinished(() => void nameServer.close())
     await once(nameServer.bind(53, '127.0.0.9'), 'listening')
-    // With these options, the lookup would take 150 seconds: longer than the test may.
-    const file = writeTemporaryFile('resolv.conf', 'nameserver 127.0.0.9\noptions timeout:30 attempts:5\n')
+    // With one name server, the lookup fails at the same moment as the timeout expires, and either can be reported.
+    const nameServers = 'nameserver 127.0.0.9\n'.repeat(3)
+    // With these options, the lookup would take minutes: longer than the test may.
+    const file = writeTemporaryFile('resolv.conf', `${nameServers}options timeout:30 attempts:5\n`)
     const mount = `mount --bind ${file} /etc/resolv.conf && exec "$@"`
     const command = [process.execPath, program, 'list_users', '-t', '1', '--url', 'http://mq.example']
     const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', RMQCTL_PASSWORD: 's3cret'}
