@@ -51,8 +51,16 @@ async function startInUse(context: TestContext, framework: Framework, delaySecon
     // Each task is published and delivered three times.
     expect(Math.min(counters.publish, counters.deliver_get)).toBeGreaterThanOrEqual(3 * application.sent.length)
   })
+  if (framework === celeryClassic && !isVersionAtLeast('4.0')) await waitForGlobalQos(application)
   return application
 }
+
+/** The prefetch limit of a new channel can reach the statistics five seconds after its consumer and its counters. */
+const waitForGlobalQos = ({broker, vhost}: Application) =>
+  eventually(async () => {
+    const channels: {global_prefetch_count?: number}[] = await sendRequest(broker, 'GET', `/vhosts/${vhost}/channels`)
+    expect(channels.filter(({global_prefetch_count: limit}) => limit)).not.toEqual([])
+  })
 
 /** Keeps sending delayed tasks, because Symfony's delay queue expires ten seconds after its last task. */
 async function whileDelayingTasks(application: Application, act: () => Promise<void>) {
