@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {printOutcome} from '../cli/base/action.js'
 import {MultiStepCommand} from '../cli/base/multi_step.js'
-import {headerFilterFlag, noMatchWarning, parseHeaderFilter} from '../cli/flags/header_filter.js'
+import {headerFilterFlag, parseHeaderFilter} from '../cli/flags/header_filter.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {formatMovePreview} from '../cli/views/move_preview.js'
 import {DryRunEnd} from '../client/http/guards.js'
@@ -11,17 +11,12 @@ import {pluralize} from '../lib/text.js'
 import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
 import {type Backlog, countBacklog} from '../operations/messages/move/backlog.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
+import {fetchMoveDestination, type MoveDestination} from '../operations/messages/move/destination.js'
 import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
-import type {HeaderFilter} from '../operations/messages/move/header_filter.js'
+import {assertSelectsHeaders, countSelected, type HeaderFilter} from '../operations/messages/move/header_filter.js'
 import {moveRequirements, sortingRequirements} from '../operations/messages/move/move.js'
-import {countSelected} from '../operations/messages/move/peek_all.js'
-import {summarizeMove} from '../operations/messages/move/result.js'
-import {
-  fetchMoveDestination,
-  fetchMoveSource,
-  type MoveDestination,
-  type MoveSource,
-} from '../operations/messages/move/source_destination.js'
+import {findShortfall, summarizeMove} from '../operations/messages/move/result.js'
+import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source.js'
 import {moveToQueue} from '../operations/messages/move/to_queue.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
 import type {ResourceRef} from '../operations/state/counts.js'
@@ -43,8 +38,8 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
   static override access =
     'the policymaker tag and permissions in both virtual hosts, or the administrator tag; also the rabbitmq_shovel plugin'
   static override exits = {
-    differs: 'Nothing was moved, because the source or the destination may drop messages',
-    partial: 'Some messages were not moved, or the broker or its shovel failed during the move',
+    differs: 'Nothing was moved, because messages may be lost or altered, or --header names a property',
+    partial: 'Some messages were not moved, none matches --header, or the broker or its shovel failed during the move',
   }
   static override verifyWith = 'list_queues'
   static override args = {
@@ -119,7 +114,8 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
     const filter = this.#filter
     const backlog = await countBacklog(this.client, this.context, source, count)
     const ready = Math.min(backlog.messages_ready, count)
-    const selected = filter && ready > 0 ? await countSelected(this.client, source, ready, filter) : ready
+    if (filter && ready > 0 && !isLossAllowed) await assertSelectsHeaders(filter, backlog)
+    const selected = filter && ready > 0 ? await countSelected(filter, backlog, ready) : ready
     const total = selected === 0 ? 0 : ready
     if (total > 0) await warnOfAmqp10Clients(this.client, source.vhost)
     else if (!this.isDryRun) await assertNoOtherMove(this.client, source)
@@ -133,14 +129,18 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
       }
       const result = await move()
       this.printer.printNotes(describeLastingExchanges(client))
-      if (filter && ready > 0 && result.total === 0) this.io.warn(noMatchWarning)
-      return summarizeMove(client, {result, source, cancellation, destination})
+      const summary = await summarizeMove(client, {result, source, cancellation, destination})
+      const shortfall = findShortfall(source, backlog, filter !== undefined && ready > 0 && result.total === 0)
+      if (summary && shortfall)
+        throw new ToolError(`${summary}, ${result.moved > 0 ? 'but' : 'because'} ${shortfall.message}`, 'partial')
+      return summary
     })
   }
 
   /** @throws DryRunEnd after printing what a move of `total` messages would do */
   async #printPreview(destination: MoveDestination, total: number, backlog: Backlog): Promise<never> {
     const {vhost, name, mayReject} = destination
+    if (backlog.delayed) this.warn(backlog.delayed)
     const room = await destination.fetchCapacity(backlog.since)
     if (room < total)
       this.warn(`'${name}' has room for ${pluralize(room, 'more message')}, and then rejects publishes.`)

@@ -1,19 +1,19 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {MultiStepCommand} from '../cli/base/multi_step.js'
-import {headerFilterFlag, noMatchWarning, parseHeaderFilter} from '../cli/flags/header_filter.js'
+import {headerFilterFlag, parseHeaderFilter} from '../cli/flags/header_filter.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {formatMovePreview} from '../cli/views/move_preview.js'
-import {createRemainderError, describeUntrusted, formatRequeueResult} from '../cli/views/requeue.js'
+import {createRemainderError, describeDoubts, formatRequeueResult} from '../cli/views/requeue.js'
 import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
-import {countBacklog} from '../operations/messages/move/backlog.js'
+import {type Backlog, countBacklog} from '../operations/messages/move/backlog.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
-import type {HeaderFilter} from '../operations/messages/move/header_filter.js'
+import {assertSelectsHeaders, type HeaderFilter} from '../operations/messages/move/header_filter.js'
 import {sortingRequirements} from '../operations/messages/move/move.js'
-import {previewRequeue, requeueMessages} from '../operations/messages/move/requeue.js'
-import {summarizeMove} from '../operations/messages/move/result.js'
-import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source_destination.js'
+import {type Doubts, previewRequeue, requeueMessages} from '../operations/messages/move/requeue.js'
+import {findShortfall, summarizeMove} from '../operations/messages/move/result.js'
+import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source.js'
 import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
 import {confirm} from '../output/prompt.js'
 
@@ -34,7 +34,7 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
   static override exits = {
     differs: 'Nothing was moved, because a queue of origin was not confirmed, or a queue may drop messages',
     partial:
-      'Some messages have no confirmed origin or were not moved, or the broker or its shovel failed during the move',
+      'Some messages have no confirmed origin or were not moved, none matches --header, or the broker or its shovel failed during the move',
   }
   static override verifyWith = 'list_queues'
   static override args = {queue: Args.string({required: true, description: 'Dead-letter queue or error queue'})}
@@ -46,7 +46,10 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
       summary: 'Number of messages to process (default: all that are currently ready)',
     }),
     ...headerFilterFlag,
-    yes: Flags.boolean({summary: 'Requeue to any queue that a header names, without asking'}),
+    yes: Flags.boolean({
+      summary:
+        'Requeue without asking: to any queue that a header names, and with a replaced routing key if the original is unknown',
+    }),
     'allow-data-loss': Flags.boolean({
       summary: 'Requeue messages even if some may be dropped',
     }),
@@ -81,38 +84,41 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
     })
   }
 
-  /** Returns an error if messages remain in `source`, because their origin is unknown, unsuitable or unconfirmed. */
+  /** Returns an error if wanted messages remain in `source`, or if --header selects none. */
   async #requeue(source: MoveSource) {
     const {vhost, count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed, yes} = this.flags
     const filter = this.#filter
     const backlog = await countBacklog(this.client, this.context, source, count)
     const total = Math.min(backlog.messages_ready, count)
+    if (filter && total > 0 && !isLossAllowed) await assertSelectsHeaders(filter, backlog)
     if (total > 0) await warnOfAmqp10Clients(this.client, vhost)
     else if (!this.isDryRun) await assertNoOtherMove(this.client, source)
     return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
       const {signal} = cancellation
-      const confirm = yes ? undefined : (queues: readonly string[]) => this.#confirm(queues, signal)
+      const confirm = yes ? undefined : (doubts: Doubts) => this.#confirm(doubts, signal)
       const options = {source, total, backlog, filter, signal, isLossAllowed, confirm}
-      if (this.isDryRun) {
-        const destinations = await previewRequeue(client, this.context, options)
-        const preview = {messages: total, exact: total === 0, vhost, destinations}
-        await this.printer.printResult(formatMovePreview(preview, 'requeued'))
-        return undefined
-      }
+      if (this.isDryRun) return this.#printPreview(await previewRequeue(client, this.context, options), total, backlog)
       const outcome = await requeueMessages(client, this.context, options)
       const {result, requeued, unmatched} = outcome
       this.printer.printNotes(describeLastingExchanges(client))
       const isLimited = this.flags.count !== undefined || backlog.messages > total
       if (!result.wasDisrupted) await this.printer.printResult(formatRequeueResult(source, outcome, isLimited))
       if ((await summarizeMove(client, {result, source, cancellation})) === undefined) return undefined
-      if (filter && total > 0 && requeued.size + unmatched === 0) this.io.warn(noMatchWarning)
-      return unmatched > 0 ? createRemainderError(client, source, outcome) : undefined
+      if (unmatched > 0) return createRemainderError(client, source, outcome)
+      return findShortfall(source, backlog, filter !== undefined && total > 0 && requeued.size === 0)
     })
   }
 
-  async #confirm(queues: readonly string[], signal: AbortSignal): Promise<boolean> {
+  async #printPreview(destinations: readonly string[], total: number, {delayed}: Backlog): Promise<undefined> {
+    if (delayed) this.warn(delayed)
+    const preview = {messages: total, exact: total === 0, vhost: this.flags.vhost, destinations}
+    await this.printer.printResult(formatMovePreview(preview, 'requeued'))
+    return undefined
+  }
+
+  async #confirm(doubts: Doubts, signal: AbortSignal): Promise<boolean> {
     if (!this.io.canPrompt || signal.aborted) return false
-    this.io.alert(...describeUntrusted(this.args.queue, queues))
+    this.io.alert(...describeDoubts(this.args.queue, doubts))
     return confirm({...this.context, signal}, 'Requeue messages to these queues?')
   }
 }

@@ -290,6 +290,8 @@ const capabilities = {
   nativeMqtt: {since: '3.12', source: 'release notes of 3.12.0'},
   /** Queues store AMQP 1.0 messages as such, and convert them for an AMQP 0-9-1 consumer. */
   nativeAmqp10: {since: '4.0', source: 'release notes of 4.0.1'},
+  /** An `x-death` header that a client publishes does not count when the broker looks for a dead-letter cycle. */
+  ignoredDeathHeader: {since: '4.0', source: 'seen on 3.13.7 and 4.2.5'},
   /** The leaders of a super stream are balanced by default. */
   balancedStreamLeaders: {since: '3.12', source: 'rabbit_stream_manager.erl'},
   /**

@@ -437,43 +437,102 @@ describe('the routing key of a moved message', () => {
     [['--routing-key', 'b'], 'b'],
     [['--routing-key', ''], ''],
   ])('with %j is %j', async (options, routingKey) => {
+    bindDeadLetters(routingKey)
     expect(await run('move_messages', 'a', 'b', ...options)).toMatchObject({exitCode: 0})
     expect(broker.queues.get('b')?.messages).toMatchObject([{routingKey}])
   })
 
-  it('causes a warning if only the messages show that dead letters have no route for it', async () => {
-    bindDeadLetters('a', 'a')
-    expect((await run('move_messages', 'a', 'b')).stderr).toContain("no route for the routing key 'paid'")
+  const fill = (count: number, args = {}) =>
+    broker.addQueue(
+      'a',
+      createMessages(count).map((message) => ({...message, routingKey: 'paid'})),
+      args,
+    )
+  const quorum = {'x-queue-type': 'quorum'}
+  const unlimited = {...quorum, 'x-delivery-limit': -1}
+  const unreadable = {
+    ...quorum,
+    'x-delivery-limit': 5,
+    'x-dead-letter-exchange': '',
+    'x-dead-letter-routing-key': 'dead',
+  }
+
+  describe.each([{}, quorum, unlimited])('in a queue with %j', (args) => {
+    it.each([1, 1001])('prevents a move of %i if dead letters have no route for it', async (count) => {
+      fill(count, args)
+      bindDeadLetters('b')
+      expect(await run('move_messages', 'a', 'b')).toMatchObject({
+        exitCode: 2,
+        stderr: expect.stringMatching(
+          /'dlx' does not route the key 'paid'. Add --routing-key '?b'?\..*--allow-data-loss/,
+        ),
+      })
+      expect([broker.startedShovels, broker.leftovers]).toEqual([[], []])
+      expect(await run('move_messages', 'a', 'b', '--allow-data-loss')).toMatchObject({exitCode: 0})
+    })
+
+    it.each([
+      [30, 0],
+      [1001, 2],
+    ])('is inferred from the bindings only if %i messages are too many to read', async (count, exitCode) => {
+      fill(count, args)
+      bindDeadLetters('paid')
+      broker.bind('events', 'a', 'cancelled')
+      expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode})
+    })
+
+    it('does not prevent the return of a long queue that was parked', async () => {
+      broker.addQueue('b', fill(1001, args).messages.splice(0), {'x-dead-letter-exchange': 'dlx'})
+      bindDeadLetters('paid')
+      expect(await run('move_messages', 'b', 'a')).toMatchObject({exitCode: 0})
+      expect(await run('-q', 'move_messages', 'a', 'b')).toMatchObject({exitCode: 0, stderr: ''})
+    })
   })
 
   it.each([
-    ['the first of them', 'a', 'paid'],
-    ['the name of the source', 'paid', 'a'],
-  ])('is taken from %s if there are too many messages to read', async (_, routed, unrouted) => {
-    broker.addQueue(
-      'a',
-      createMessages(1001).map((message) => ({...message, routingKey: 'paid'})),
-    )
-    bindDeadLetters(routed)
-    expect((await run('move_messages', 'a', 'b')).stderr).toContain(`no route for the routing key '${unrouted}'`)
+    ['paid', 2],
+    ['a', 0],
+  ])('is taken for the name of a source that a peek could harm, with a route for %s', async (key, exitCode) => {
+    fill(1, unreadable)
+    bindDeadLetters(key)
+    expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode})
+    expect(broker.writes).not.toContain('POST /queues/a/get')
+  })
+
+  it('is read while a quorum queue without a delivery limit requeues at its head', async () => {
+    fill(31, unlimited)
+    bindDeadLetters('paid')
+    const definitions: unknown[] = []
+    broker.on(/^POST \/queues\/a\/get/, () => void definitions.push(...broker.policies.values()))
+    await run('move_messages', 'a', 'b')
+    expect(definitions).toMatchObject([{definition: {'delivery-limit': 1_000_000}}])
+  })
+
+  it('is read from a classic queue that has requeued the messages before the shovel starts', async () => {
+    const queue = fill(3)
+    bindDeadLetters('paid')
+    broker.once(/^POST \/queues\/a\/get/, () => {
+      queue.overrides = {messages_ready: 1}
+      setInterval(() => (queue.overrides = {}), 2000)
+    })
+    const overrides: unknown[] = []
+    broker.once(/^PUT \/parameters/, () => void overrides.push(queue.overrides))
+    await run('move_messages', 'a', 'b')
+    expect(overrides).toEqual([{}])
   })
 
   it('must fit into 255 bytes', async () => {
     expect(await run('move_messages', 'a', 'b', '--routing-key', 'ä'.repeat(128))).toMatchObject({exitCode: 64})
   })
 
-  it.each<[string, () => unknown, string[], RegExp]>([
-    ['the name of the source', () => bindDeadLetters('b'), [], /routing key 'a'.*--routing-key 'b'/],
-    [
-      'the key of a binding',
-      () => [bindDeadLetters('a'), broker.bind('events', 'a', 'paid')],
-      [],
-      /routing key 'paid'/,
-    ],
-    ['the new key', () => bindDeadLetters('a'), ['--routing-key', 'typo'], /routing key 'typo'/],
-  ])('causes a warning before the move if dead letters have no route for %s', async (_, arrange, options, warning) => {
+  it.each<[string, () => unknown, string[], RegExp, number]>([
+    ['the name of the source', () => bindDeadLetters('b'), [], /dry run.*key 'a'.*--routing-key '?b/, 0],
+    ['the key of a binding', () => [bindDeadLetters('a'), broker.bind('events', 'a', 'paid')], [], /key 'paid'/, 0],
+    ['the new key', () => bindDeadLetters('a'), ['--routing-key', 'typo'], /key 'typo'/, 2],
+  ])('is named by a dry run if dead letters have no route for %s', async (_, arrange, options, text, exitCode) => {
     arrange()
-    expect((await run('move_messages', 'a', 'b', '--dry-run', ...options)).stderr).toMatch(warning)
+    const stderr = expect.stringMatching(text)
+    expect(await run('move_messages', 'a', 'b', '--dry-run', ...options)).toMatchObject({exitCode, stderr})
   })
 
   it.each<[string, () => unknown, string[]]>([
@@ -487,7 +546,7 @@ describe('the routing key of a moved message', () => {
       () => broker.addQueue('b', [], {'x-dead-letter-exchange': 'dlx', 'x-dead-letter-routing-key': 'x'}),
       [],
     ],
-  ])('causes no warning if %s', async (_, arrange, options) => {
+  ])('is no obstacle if %s', async (_, arrange, options) => {
     arrange()
     expect(await run('-q', 'move_messages', 'a', 'b', ...options)).toMatchObject({exitCode: 0, stderr: ''})
   })

@@ -5,9 +5,15 @@ import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
 
 const toFailed = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'}
-const deadLetter = (queue: string) => ({
+const deadLetter = (queue: string) => deadLetterWithKey(queue, queue)
+const deadLetterWithKey = (queue: string, key: string) => ({
   payload: `from ${queue}`,
-  headers: {'x-last-death-queue': queue, 'x-last-death-reason': 'rejected'},
+  routingKey: 'failed',
+  headers: {
+    'x-last-death-queue': queue,
+    'x-last-death-reason': 'rejected',
+    'x-death': [{queue, reason: 'rejected', exchange: '', count: 1, time: 1, 'routing-keys': [key]}],
+  },
 })
 
 let broker: FakeBroker
@@ -203,6 +209,77 @@ describe('requeue_messages', () => {
     expect(await run('-q', 'requeue_messages', 'failed')).toMatchObject({exitCode: 77, stdout: ''})
     expect(broker.getPayloads('failed')).toEqual(['from orders'])
     expect(broker.leftovers).toEqual([])
+  })
+})
+
+describe.each(['classic', 'quorum'])('the routing key of a message that is requeued from a %s queue', (type) => {
+  const requeue = (...options: string[]) => run('-q', 'requeue_messages', 'failed', ...options)
+  const listKeys = (name = 'orders') => [...new Set(broker.queues.get(name)?.messages.map((each) => each.routingKey))]
+
+  function arrange(bindingKeys: string[], keys: string[]) {
+    broker.addExchange('events', 'topic')
+    for (const key of bindingKeys) broker.bind('events', 'orders', key)
+    const messages = keys.map((key) => deadLetterWithKey('orders', key))
+    return broker.addQueue('failed', messages, {'x-queue-type': type}).messages
+  }
+  const many = Array<string>(1001).fill('order.paid')
+
+  it.each([
+    [['order.paid'], many, 'order.paid'],
+    [['order.*'], ['order.paid', 'order.paid'], 'order.paid'],
+    [['order.paid', 'order.new'], ['order.new'], 'order.new'],
+    [[], ['orders'], 'orders'],
+  ])('is the original one with the bindings %j', async (bindingKeys, keys, expected) => {
+    arrange(bindingKeys, keys)
+    expect(await requeue()).toMatchObject({exitCode: 0, stderr: ''})
+    expect(listKeys()).toEqual([expected])
+  })
+
+  describe.each([
+    ['differ', ['order.paid', 'order.new']],
+    ['are too many to read', many],
+  ])('if the original ones %s', (_, keys) => {
+    it('needs a confirmation before any change', async () => {
+      arrange(['order.*'], keys)
+      expect(await requeue()).toMatchObject({
+        exitCode: 2,
+        stderr: expect.stringMatching(/\n {2}orders\n.*with the replaced key, add --yes/),
+      })
+      expect([broker.startedShovels, broker.leftovers]).toEqual([[], []])
+    })
+
+    it.each(['--yes', '--allow-data-loss'])('is the replaced one with %s', async (option) => {
+      arrange(['order.*'], keys)
+      expect(await requeue(option)).toMatchObject({exitCode: 0})
+      expect(listKeys()).toEqual(['failed'])
+    })
+
+    it('needs no confirmation if dead-lettering has kept it', async () => {
+      broker.addExchange('dlx', 'fanout')
+      broker.bind('dlx', 'failed')
+      broker.addQueue('orders', [], {'x-dead-letter-exchange': 'dlx'})
+      for (const [index, message] of arrange(['order.*'], keys).entries()) message.routingKey = keys[index] ?? ''
+      expect(await requeue()).toMatchObject({exitCode: 0, stderr: ''})
+      expect(listKeys()).toEqual([...new Set(keys)])
+    })
+  })
+
+  it('does not hold up the messages of another origin', async () => {
+    arrange(['order.*'], ['order.paid', 'order.new']).push(deadLetter('mails'))
+    expect(await requeue()).toMatchObject({exitCode: 3})
+    expect(['orders', 'mails', 'failed'].map((name) => listKeys(name))).toEqual([[], ['mails'], ['failed']])
+  })
+
+  it('is that of the messages which --header selects', async () => {
+    const [, message] = arrange(['order.*'], ['order.paid', 'order.new'])
+    Object.assign(message?.headers ?? {}, {cause: 'timeout'})
+    expect(await requeue('--header', 'cause=timeout')).toMatchObject({exitCode: 0})
+    expect([listKeys(), listKeys('failed')]).toEqual([['order.new'], ['failed']])
+  })
+
+  it('is no reason for a dry run to ask, since it reads no message', async () => {
+    arrange(['order.*'], ['order.paid'])
+    expect(await requeue('--dry-run')).toMatchObject({exitCode: 0, stderr: expect.stringContaining('need --yes')})
   })
 })
 

@@ -13,6 +13,7 @@ type Reply = [status: number, body?: object]
 export interface FakeMessage {
   payload: string
   headers?: Fields
+  properties?: Fields
   /** Where it was last published. */
   exchange?: string
   routingKey?: string
@@ -363,11 +364,11 @@ export class FakeBroker {
     const queue = this.queues.get(name)
     if (!queue) return [404, notFound]
     const result = queue.messages.slice(0, Number(count)).map(
-      ({payload, headers, routingKey = name}, index): Omit<ReceivedMessage, 'queue'> => ({
+      ({payload, headers, properties, routingKey = name}, index): Omit<ReceivedMessage, 'queue'> => ({
         ...{
           exchange: '',
           routing_key: routingKey,
-          properties: headers ? {headers: headers as JsonObject} : [],
+          properties: headers || properties ? ({...properties, ...(headers && {headers})} as JsonObject) : [],
           redelivered: false,
         },
         payload,

@@ -34,6 +34,3 @@ export async function parseHeaderFilter(assignments: readonly string[] = []): Pr
   }
   return filter.size > 0 ? filter : undefined
 }
-
-export const noMatchWarning =
-  'Warning: no message matches --header. Names and values must match exactly, and properties such as message_id are not headers.'

@@ -1,7 +1,7 @@
 import type {HttpClient} from '../../client/http/client.js'
 import {ToolError} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
-import type {RequeueResult} from '../../operations/messages/move/requeue.js'
+import type {Doubts, RequeueResult} from '../../operations/messages/move/requeue.js'
 import {describeDeliveries} from '../../operations/messages/move/staged_route.js'
 import type {ResourceRef} from '../../operations/state/counts.js'
 import {fromJson} from '../../output/columns.js'
@@ -26,11 +26,21 @@ export function formatRequeueResult(source: ResourceRef, {result, requeued}: Req
   }
 }
 
-/** Lists the origins that do not dead-letter to `source`. Headers can be forged, so the user must confirm them. */
-export const describeUntrusted = (source: string, queues: readonly string[]): string[] => [
-  `Headers, which a publisher can forge, name queues that do not dead-letter to '${source}':`,
-  ...queues.toSorted().map((name) => `  ${name}`),
-]
+/** Lists the origins that the user must confirm, below a line with the reason. */
+export function describeDoubts(source: string, {untrusted, rekeyed}: Doubts): string[] {
+  const toSection = (reason: string, queues: string[]) =>
+    queues.length > 0 ? [reason, ...queues.toSorted().map((name) => `  ${name}`)] : []
+  return [
+    ...toSection(
+      `Headers, which a publisher can forge, name queues that do not dead-letter to '${source}':`,
+      untrusted,
+    ),
+    ...toSection(
+      'The messages of these queues would return with the routing key that replaced theirs, because their original keys may differ:',
+      rekeyed,
+    ),
+  ]
+}
 
 /**
  * Creates the error (3) for messages whose origin is unusable or unconfirmed. In the second case, the exit code is 2 if
@@ -42,15 +52,16 @@ export function createRemainderError(
   {result, unmatched, unconfirmed}: RequeueResult,
 ): ToolError {
   const subject = pluralize(unmatched, 'message has', 'messages have')
-  if (unconfirmed.length === 0) {
+  const {untrusted, rekeyed} = unconfirmed
+  if (untrusted.length + rekeyed.length === 0) {
     const command = client.formatCommand(['move_messages', '-p', vhost, name, 'QUEUE'])
     const message = `${subject} no header that names a usable queue of origin in this vhost. To choose a destination, run: rmqctl ${command}`
     return new ToolError(message, 'partial')
   }
-  const notes = [
-    ...describeUntrusted(name, unconfirmed),
-    'To requeue to these and any others that are named, add --yes.',
-  ]
+  const notes = describeDoubts(name, unconfirmed)
+  if (rekeyed.length > 0)
+    notes.push('To set a key, use move_messages --routing-key. To requeue them with the replaced key, add --yes.')
+  if (untrusted.length > 0) notes.push('To requeue to these and any others that are named, add --yes.')
   return result.moved + result.returned === 0
     ? new ToolError('nothing was moved: the queues of origin were not confirmed.', 'differs', {notes})
     : new ToolError(`${subject} no confirmed queue of origin.`, 'partial', {notes})

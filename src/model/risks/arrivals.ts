@@ -6,10 +6,18 @@ import {type Retention, timeLimits} from '../retention.js'
 import {emptyVolume, sumVolumes, unknownVolume, type VhostState, type Volume} from '../vhost_state.js'
 import {type Hazard, type Risk, toQueueRisks} from './risk.js'
 
-/** Messages that are about to be published to a queue. */
-export interface Incoming extends Volume {
+/** The properties of messages that decide when they expire in a queue, and where they go then. */
+export interface Expiry {
   /** The routing key with which the messages arrive in the queue. Absent if they can have any key. */
   routingKey?: string | undefined
+  /** The `expiration` of the messages. Dead-lettering removes it. */
+  ttlMs?: number | undefined
+  /** The queues in which the messages have expired before. The broker takes a return to one of them for a cycle. */
+  cycleQueues?: readonly string[]
+}
+
+/** Messages that are about to be published to a queue. */
+export interface Incoming extends Volume, Expiry {
   /** What becomes of a message that the queue rejects. By default, its sender keeps it. */
   ifRejected?: 'dropped' | 'retried' | undefined
   /** Whether exceeding the length limit is a risk even if a dead-letter queue would keep the excess. */
@@ -68,15 +76,16 @@ export const findArrivalRisks = (state: VhostState, name: string, incoming: Inco
 
 function findArrivalHazards(state: VhostState, name: string, incoming: Incoming, path: Path): Hazard[] {
   const retentions = state.possibleRetentions(name)
-  if (!retentions.some((each) => each.hasBacklogLimit)) return []
+  if (incoming.ttlMs === undefined && !retentions.some((each) => each.hasBacklogLimit)) return []
   const added = state.retention(name).countsMetadata ? withMetadata(incoming) : incoming
   const total = sumVolumes([state.volume(name), added])
   const onward = {...path, volume: sumVolumes([total, incoming.elsewhere ?? unknownVolume])}
+  const expiredPath = {...onward, queues: [...(incoming.cycleQueues ?? []), ...path.queues]}
   // A stream discards only whole segments.
   const isPredictable = retentions.length === 1 && state.findQueue(name)?.type !== 'stream'
   const hazards = retentions.flatMap((retention) => {
     const overflows = findOverflows(retention, total)
-    const timeouts = findTimeouts(state, name, retention, incoming.messages)
+    const timeouts = findTimeouts(state, name, retention, incoming)
     // An overflow drops the messages that are already there, whose keys are unknown.
     const dropped = retention.dropsOldest
       ? overflows.flatMap((hazard) =>
@@ -86,7 +95,7 @@ function findArrivalHazards(state: VhostState, name: string, incoming: Incoming,
     const expired = timeouts.flatMap((hazard) =>
       hazard.cause === 'expires'
         ? hazard
-        : followDeadLetters(state, name, retention, hazard, incoming.routingKey, onward),
+        : followDeadLetters(state, name, retention, hazard, incoming.routingKey, expiredPath),
     )
     return [...expired, ...dropped]
   })
@@ -138,14 +147,16 @@ export function hasRoom(state: VhostState, name: string, counted = state): boole
   return state.possibleRetentions(name).every((each) => findOverflows(each, volume).length === 0)
 }
 
-function findTimeouts(state: VhostState, name: string, retention: Retention, messages: Count): Hazard[] {
+function findTimeouts(state: VhostState, name: string, retention: Retention, incoming: Incoming): Hazard[] {
+  const {messages, ttlMs = Number.POSITIVE_INFINITY} = incoming
   return timeLimits.flatMap((cause) => {
-    const delayMs = retention.limit(cause)
+    const isOwnTtl = cause === 'message-ttl' && ttlMs < retention.limit(cause)
+    const delayMs = isOwnTtl ? ttlMs : retention.limit(cause)
     if (!Number.isFinite(delayMs) || Number(state.consumers(name)) > 0) return []
     const detail =
       cause === 'expires'
         ? `is deleted with its messages after being unused for ${formatDuration(delayMs)}`
-        : `has no consumer and deletes messages after ${formatDuration(delayMs)}`
+        : `has no consumer and deletes messages after ${isOwnTtl ? 'their own expiration of ' : ''}${formatDuration(delayMs)}`
     return {cause, delayMs, detail, messages: state.consumers(name) === 0 ? messages : 'unknown'}
   })
 }

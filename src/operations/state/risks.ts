@@ -11,7 +11,7 @@ import type {JsonObject} from '../../lib/json.js'
 import {maxOf} from '../../lib/numbers.js'
 import {type Count, countOf, describeOutage, isAvailable} from '../../model/queue_counts.js'
 import type {Retention} from '../../model/retention.js'
-import {findArrivalRisks, type Incoming} from '../../model/risks/arrivals.js'
+import {type Expiry, findArrivalRisks, type Incoming} from '../../model/risks/arrivals.js'
 import {dependsOnBacklog} from '../../model/risks/exemptions.js'
 import type {Risk} from '../../model/risks/risk.js'
 import {deletesBuffer, findLinkRisks} from '../../model/risks/routes.js'
@@ -185,17 +185,25 @@ function dependsOnSize(state: VhostState, {cause, name, displaced = []}: Risk): 
   return cause === 'max-length-bytes' || retentions.some((each) => Number.isFinite(each.limit('max-length-bytes')))
 }
 
+interface Arrival extends Omit<Incoming, 'bytes'> {
+  source: ResourceRef
+  bytes?: number
+  /** The kinds of message among them, if they differ. */
+  expiries?: readonly Expiry[]
+}
+
 /** Measures the risks of moving a queue's messages to the named queues, each of which may get all of them. */
 export async function measureArrivalRisks(
   client: HttpClient,
   state: VhostState,
   names: readonly string[],
-  {source, ...incoming}: Omit<Incoming, 'bytes'> & {source: ResourceRef; bytes?: number},
+  {source, expiries = [{}], ...incoming}: Arrival,
   since = clock.now(),
 ): Promise<Risk[]> {
   const findRisks = (each: VhostState, bytes: Count) => {
     const elsewhere = sumVolumes(names.slice(1).map(() => ({messages: incoming.messages, bytes})))
-    return names.flatMap((name) => findArrivalRisks(each, name, {elsewhere, ...incoming, bytes}))
+    const kinds = expiries.map((expiry) => ({elsewhere, ...incoming, ...expiry, bytes}))
+    return names.flatMap((name) => kinds.flatMap((kind) => findArrivalRisks(each, name, kind)))
   }
   let bytes: Count = incoming.messages === 0 ? 0 : (incoming.bytes ?? 'unknown')
   if (bytes === 'unknown' && findRisks(state, bytes).some((risk) => dependsOnSize(state, risk)))

@@ -56,15 +56,22 @@ describe.concurrent('delayed retry', {timeout: 180_000}, () => {
     },
   )
 
-  it('move_messages says that delayed messages remain', async ({isolatedVhost: {vhost, rmqctl}, expect}) => {
+  it('move_messages exits with 3 if delayed messages remain', async ({isolatedVhost: {vhost, rmqctl}, expect}) => {
     await addDelayed(vhost)
     expect(await rmqctl('move_messages', 'jobs', 'other')).toMatchObject({
-      exitCode: 0,
-      stdout: '2 messages moved\n',
-      stderr: expect.stringContaining("3 messages are delayed for a retry, and will remain in 'jobs'"),
+      exitCode: 3,
+      stderr: expect.stringContaining(
+        "2 messages moved, but 3 messages are delayed for a retry, and will remain in 'jobs'",
+      ),
     })
     expect(await drainQueue(broker, vhost, 'other')).toEqual(['3', '4'])
     await awaitCounts(vhost, 0, 3)
+  })
+
+  it('move_messages succeeds if enough messages are ready', async ({isolatedVhost: {vhost, rmqctl}, expect}) => {
+    await addDelayed(vhost)
+    expect(await rmqctl('move_messages', 'jobs', 'other', '--count=2')).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await drainQueue(broker, vhost, 'other')).toEqual(['3', '4'])
   })
 
   it('a move delays none of the messages that its shovels prefetch', async ({isolatedVhost, expect}) => {
@@ -109,7 +116,7 @@ describe.concurrent('delayed retry', {timeout: 180_000}, () => {
   it.for(['replacement', 'move by header'])(
     'a %s loses nothing to an operator policy that matches its temporary queues',
     async (operation, {isolatedVhost: {vhost, segment, rmqctl}, expect}) => {
-      await addJobs(vhost, 5, {'x-delayed-retry-type': 'disabled'})
+      await addJobs(vhost, 40, {'x-delayed-retry-type': 'disabled'})
       const definition = {'delayed-retry-type': 'all', 'delayed-retry-min': 600_000}
       const policy = {pattern: '^rmqctl-', 'apply-to': 'quorum_queues', definition}
       await sendRequest(broker, 'PUT', `/operator-policies/${segment}/retry`, policy)
@@ -117,7 +124,7 @@ describe.concurrent('delayed retry', {timeout: 180_000}, () => {
         ? replaceJobs(vhost)
         : rmqctl('move_messages', 'jobs', 'other', '--header=a=b'))
       expect([await drainQueue(broker, vhost, 'jobs'), exitCode]).toEqual([
-        listIds(5),
+        listIds(40),
         operation === 'replacement' ? 2 : 69,
       ])
     },

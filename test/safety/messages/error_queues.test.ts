@@ -4,7 +4,6 @@ import {callApi} from '../../helpers/broker/api.js'
 import {it} from '../../helpers/live/isolated_vhost.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {broker} from '../../helpers/live/shared_broker.js'
-import {waitForMessages} from '../../helpers/live/statistics.js'
 
 const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}`)
 
@@ -16,8 +15,6 @@ describe.concurrent.each(['classic', 'quorum'])('a %s queue', (type) => {
     await fillQueue(broker, vhost, 'error', 40, {headers: {'NServiceBus.FailedQ': 'billing'}})
     await fillQueue(broker, vhost, 'error', 50, {headers: {'NServiceBus.FailedQ': 'deleted'}})
     expect((await rmqctl('requeue_messages', 'error')).stderr).toMatch(/\n {2}sales\n.*--yes/)
-    // The broker responds to a peek before the queue has requeued its messages.
-    await waitForMessages(broker, vhost, 'error', 1140)
     expect(await rmqctl('requeue_messages', 'error', '--yes')).toMatchObject({
       exitCode: 3,
       stdout: "40 messages requeued to 'billing'\n1050 messages requeued to 'sales'\n50 messages remained in 'error'\n",
@@ -58,7 +55,9 @@ describe.concurrent.each(['classic', 'quorum'])('a %s queue', (type) => {
     const headers = {'x-original-exchange': 'amq.fanout', 'x-original-routingKey': 'paid'}
     await fillQueue(broker, vhost, 'paid.mail.dlq', 40, {headers})
     await fillQueue(broker, vhost, 'paid.mail.dlq', 2)
-    expect(await rmqctl('requeue_messages', 'paid.mail.dlq')).toMatchObject({exitCode: 3})
+    // A peek at a quorum queue cannot show that all messages had the same key.
+    const options = type === 'quorum' ? ['--yes'] : []
+    expect(await rmqctl('requeue_messages', 'paid.mail.dlq', ...options)).toMatchObject({exitCode: 3})
     for (const [name, count] of Object.entries({'paid.mail': 40, 'paid.audit': 0, 'paid.mail.dlq': 2}))
       expect(await drainQueue(broker, vhost, name)).toEqual(numbers(count))
   })

@@ -197,7 +197,7 @@ const propertyTypes: Readonly<Record<string, 'text' | 'number'>> = {
   cluster_id: 'text',
 }
 
-const propertyNames = Object.keys(propertyTypes)
+export const propertyNames = Object.keys(propertyTypes)
 
 /**
  * Converts the value of a message property from the command line to its AMQP type.

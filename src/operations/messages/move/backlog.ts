@@ -1,21 +1,25 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import type {Context} from '../../../output/context.js'
-import {fetchDepth, fetchFreshDepth, type QueueDepth, type ResourceRef} from '../../state/counts.js'
-import {warnOfDelayed} from '../../state/delayed_messages.js'
-import type {DeliveryLimitPlan} from './delivery_limit.js'
-import {peekAtQuorumQueue} from './peek_all.js'
+import {fetchDepth, fetchFreshDepth, type QueueDepth} from '../../state/counts.js'
+import {describeDelayed} from '../../state/delayed_messages.js'
+import {createSampler, type Sample} from './sample.js'
+import type {MoveSource} from './source.js'
 
-/** The message counts of a source before a move. */
+/** What is known of the messages in a source before a move. */
 export interface Backlog extends QueueDepth {
   /** The `clock.now()` time at which counting began. Any later count of the destination is fresh enough. */
   since: number
   /** Whether the counts are those of the last tick, so that a client may have taken messages since. */
   isStale?: boolean
+  /** Says, as sentences, that some of the wanted messages are delayed, and so cannot be moved. */
+  delayed?: string
+  /** Peeks at the first of the wanted messages, unless an earlier call has. */
+  fetchSample: () => Promise<Sample>
 }
 
 /**
- * Counts the messages in the source of a move, and warns of delayed ones that the move will leave behind.
+ * Counts the messages in the source of a move.
  *
  * For a quorum queue, it normally waits for a tick. A move that raises the delivery limit waits for one at its end, so
  * it skips this wait if the queue reports at least `wanted` ready messages, or reports one and a peek finds one. A peek
@@ -27,26 +31,26 @@ export interface Backlog extends QueueDepth {
 export async function countBacklog(
   client: HttpClient,
   context: Context,
-  source: ResourceRef & DeliveryLimitPlan,
+  source: MoveSource,
   wanted: number,
 ): Promise<Backlog> {
   const since = clock.now()
+  const sample = createSampler(client, context, source)
+  const toBacklog = (depth: QueueDepth): Backlog => ({
+    ...depth,
+    since,
+    fetchSample: () => sample(Math.min(depth.messages_ready, wanted)),
+  })
   if (source.temporaryPolicy) {
     const last = await fetchDepth(client, source)
-    if (last.messages_ready >= wanted) return {...last, since, isStale: true}
+    if (last.messages_ready >= wanted) return {...toBacklog(last), isStale: true}
     const isSingle = last.messages === 1 && last.messages_ready === 1
-    if (isSingle && (await hasOneMessage(client, context, source))) return {...last, since}
+    if (isSingle && (await sample(1)).messages[0]?.message_count === 0) return toBacklog(last)
   }
   const activity = {kind: 'work', describe: () => `Counting the messages in '${source.name}'`} as const
   const depth = await context.io.withProgress(activity, () => fetchFreshDepth(client, source))
-  await warnOfDelayed(client, source, depth, wanted)
-  return {...depth, since}
-}
-
-const maxPeekDurationMs = 60_000
-
-async function hasOneMessage(client: HttpClient, context: Context, source: ResourceRef & DeliveryLimitPlan) {
-  // A peek deletes the policy that it sets. Its own client keeps these writes out of the changes of the command.
-  const peekClient = client.withTimeout(Math.min(client.remainingMs, maxPeekDurationMs) / 1000)
-  return (await peekAtQuorumQueue(peekClient, context, source, 1))?.length === 1
+  const reason = depth.messages_ready < wanted && (await describeDelayed(client, source, depth))
+  if (!reason) return toBacklog(depth)
+  const delayed = `${reason}, and will remain in '${source.name}'. Run the command again after the delay.`
+  return {...toBacklog(depth), delayed}
 }

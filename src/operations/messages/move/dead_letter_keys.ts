@@ -8,18 +8,13 @@ import {InvalidName, ignoreError} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {shellQuote} from '../../../lib/shell_quote.js'
 import {type Messages, toBoundMessages} from '../../../model/binding_match.js'
+import {listLastingNames} from '../../../model/lasting_exchanges.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import type {ResourceRef} from '../../state/counts.js'
-import {type HeaderFilter, selectMessages} from './header_filter.js'
-import {maxPeekedMessages, peekAll} from './peek_all.js'
-
-interface KeyedMove {
-  source: ResourceRef & {type: string}
-  total: number
-  filter?: HeaderFilter | undefined
-  /** The routing key that replaces those of the moved messages. */
-  routingKey?: string | undefined
-}
+import {dataLossError} from './errors.js'
+import {selectMessages} from './header_filter.js'
+import type {MoveRequest} from './request.js'
+import {refuseUnread, type Sample} from './sample.js'
 
 /** A queue and its dead-letter exchange, which may route or drop a dead letter depending on its routing key. */
 interface KeyedRoute {
@@ -35,35 +30,45 @@ interface KeyedRoute {
 }
 
 /**
- * Warns if the dead-letter exchange of the destination may have no route for the routing key of a moved message. Skips a
- * queue with a `dead-letter-routing-key`.
+ * Checks that the dead-letter exchange of the destination routes the keys of the moved messages, unless the queue has a
+ * `dead-letter-routing-key`. The keys of messages beyond the sample are inferred from the bindings of the source.
  *
+ * @throws ToolError (2) if it may not
  * @see https://www.rabbitmq.com/docs/dlx#routing
  */
-export async function warnOfUnroutableDeadLetters(
+export async function assertDeadLettersRouted(
   client: HttpClient,
   state: VhostState,
   queue: string,
-  move: KeyedMove,
+  {source, backlog, filter, routingKey}: MoveRequest,
 ): Promise<void> {
   const route = await fetchKeyedRoute(client, state, queue)
   if (!route) return
-  const {source} = move
-  const {known, bound} = await fetchSourceKeys(client, move)
+  const sample = routingKey === undefined ? await backlog.fetchSample() : undefined
+  const keys = sample ? selectMessages(sample.messages, filter).map((each) => each.routing_key) : [routingKey]
+  for (const key of new Set(keys))
+    if (!(await route.isRouted({routingKey: key}))) throw dataLossError(describeLoss(route, 'would', key))
+
   // The messages in the destination's own dead-letter queue have probably taken this route before.
   const isDeadLetterQueue = source.vhost === state.facts.vhost && route.targets.has(source.name)
-  const direct = bound?.length === 0 || route.isKeyedByName ? [{routingKey: source.name}] : []
-  const inferred = bound && !isDeadLetterQueue ? [...bound, ...direct] : []
-  for (const messages of [...known, ...inferred])
-    if (!(await route.isRouted(messages))) return client.warn(describeMissingRoute(route, messages))
+  if (!sample || sample.isComplete || isDeadLetterQueue) return
+  for (const messages of await inferKeys(client, source, route, sample))
+    if (!(await route.isRouted(messages)))
+      return refuseUnread(client, sample, describeLoss(route, 'may', messages.routingKey))
 }
 
-function describeMissingRoute({queue, exchange, isKeyedByName}: KeyedRoute, {routingKey}: Messages): string {
-  const problem =
-    routingKey === undefined
-      ? 'may have no route for the routing keys of the moved messages'
-      : `has no route for the routing key '${routingKey}'`
-  return `the dead-letter exchange '${exchange}' of '${queue}' ${problem}, so such messages are lost if they are rejected or expire. To give them a key that it routes, use --routing-key${isKeyedByName ? ` ${shellQuote(queue)}` : ''}.`
+async function inferKeys(client: HttpClient, source: ResourceRef, route: KeyedRoute, sample: Sample) {
+  const bound = await listBoundMessages(client, source)
+  // No binding shows the messages from the default exchange, so they are assumed only if none could be read.
+  const assumesName = sample.messages.length === 0 && (bound.length === 0 || route.isKeyedByName)
+  return assumesName ? [...bound, {routingKey: source.name}] : bound
+}
+
+function describeLoss({queue, exchange, isKeyedByName}: KeyedRoute, verb: 'would' | 'may', key?: string): string {
+  const router = exchange === '' ? 'the default exchange' : `'${exchange}'`
+  const keys = key === undefined ? `every key that they can have` : `the key '${key}'`
+  const cure = isKeyedByName ? shellQuote(queue) : 'with a key that it routes'
+  return `'${queue}' ${verb} lose rejected or expired messages, because ${router} does not route ${keys}. Add --routing-key ${cure}`
 }
 
 async function fetchKeyedRoute(client: HttpClient, state: VhostState, queue: string): Promise<KeyedRoute | undefined> {
@@ -81,27 +86,16 @@ async function fetchKeyedRoute(client: HttpClient, state: VhostState, queue: str
   return {queue, exchange, targets: routing.findReachableQueues(exchange), isRouted, isKeyedByName}
 }
 
-/**
- * @returns the routing keys of the moved messages (`known`). If some messages could not be read, `bound` has the
- *   binding keys of the source as a guess.
- */
-async function fetchSourceKeys(
-  client: HttpClient,
-  {source, total, filter, routingKey}: KeyedMove,
-): Promise<{known: Messages[]; bound?: Messages[]}> {
-  if (routingKey !== undefined) return {known: [{routingKey}]}
-  const peeked = await peekAll(client, source, Math.min(total, maxPeekedMessages))
-  const keys = new Set(selectMessages(peeked ?? [], filter).map((message) => message.routing_key))
-  const known = [...keys].map((key) => ({routingKey: key}))
-  return peeked && total <= maxPeekedMessages ? {known} : {known, bound: await listBoundMessages(client, source)}
-}
-
+/** Skips the lasting exchange, whose binding says nothing about the keys of the messages that were moved to the queue. */
 async function listBoundMessages(client: HttpClient, source: ResourceRef): Promise<Messages[]> {
   const attached = await bindings.listAttached(client, {...source, kind: 'queue'})
-  const byExchange = groupBy(attached, (binding) => binding.source)
-  const bound = await mapConcurrently(byExchange, async ([name, group]) => {
-    const exchange = await exchanges.find(client, source.vhost, name).catch(ignoreError(InvalidName))
-    return group.map(({routing_key: key}) => toBoundMessages(exchange?.type, key))
-  })
+  const own = attached.filter((binding) => !listLastingNames(source.name).includes(binding.source))
+  const bound = await mapConcurrently(
+    groupBy(own, (binding) => binding.source),
+    async ([name, group]) => {
+      const exchange = await exchanges.find(client, source.vhost, name).catch(ignoreError(InvalidName))
+      return group.map(({routing_key: key}) => toBoundMessages(exchange?.type, key))
+    },
+  )
   return bound.flat()
 }

@@ -30,7 +30,7 @@ import {generateMoveName, isAbandoned, isUnusedMovePolicy, toMoveNamePattern} fr
  */
 export const raisedLimit = 1_000_000
 
-type SourceQueue = Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>
+export type SourceQueue = Pick<Queue, 'vhost' | 'name' | 'type' | 'arguments'>
 
 /** How a move deals with the delivery limit and the delayed retry of its source. Empty if it has neither. */
 export interface DeliveryLimitPlan {
@@ -131,6 +131,15 @@ export function suspendRetryDelay(plan: DeliveryLimitPlan, queue: SourceQueue, r
   const temporaryPolicy = copyPolicy(queue, rules, {'delayed-retry-type': 'disabled'})
   const isSuspended = temporaryPolicy && !findRetryDelay(listPermanentRetentions(queue, rules, [temporaryPolicy]))
   return isSuspended ? {...plan, temporaryPolicy} : {...plan, retryDelay}
+}
+
+/**
+ * Gives a quorum queue without a delivery limit one, so that it returns peeked messages to its head instead of its tail.
+ * The plan is empty if it is uncertain which policy applies.
+ */
+export async function planRequeueAtHead(client: HttpClient, queue: SourceQueue): Promise<DeliveryLimitPlan> {
+  const temporaryPolicy = copyPolicy(queue, await fetchPolicyRules(client, queue.vhost))
+  return temporaryPolicy ? {temporaryPolicy} : {}
 }
 
 /**

@@ -1,4 +1,4 @@
-import type {ReceivedMessage} from '../../../client/api/messages/index.js'
+import {propertyNames, type ReceivedMessage} from '../../../client/api/messages/index.js'
 import {getProperties} from '../../../client/api/messages/losses.js'
 import {getStatistics} from '../../../client/api/queues/statistics.js'
 import type {HttpClient} from '../../../client/http/client.js'
@@ -8,6 +8,9 @@ import type {Queue} from '../../../model/queue.js'
 import type {Retention} from '../../../model/retention.js'
 import {findOverflows} from '../../../model/risks/arrivals.js'
 import type {ResourceRef} from '../../state/counts.js'
+import type {Backlog} from './backlog.js'
+import {dataLossError} from './errors.js'
+import {maxSampleSize} from './sample.js'
 
 /** Selects the messages in which every named header has one of its values. */
 export type HeaderFilter = ReadonlyMap<string, readonly Json[]>
@@ -34,6 +37,32 @@ export const selectMessages = (messages: readonly ReceivedMessage[], filter: Hea
     const {headers = {}} = getProperties(message)
     return [...filter].every(([name, values]) => values.some((value) => isSameJson(headers[name], value)))
   })
+
+/**
+ * Checks that no name in a filter is a property of the messages, such as `message_id`, which no binding can match. A header
+ * can have the name of a property, as Symfony's `type` has, so only the sample can tell.
+ *
+ * @throws ToolError (2) if one is
+ */
+export async function assertSelectsHeaders(filter: HeaderFilter, {fetchSample}: Backlog): Promise<void> {
+  for (const name of [...filter.keys()].filter((each) => propertyNames.includes(each))) {
+    const properties = (await fetchSample()).messages.map(getProperties)
+    if (properties.some((each) => name in each) && !properties.some(({headers = {}}) => name in headers))
+      throw dataLossError(
+        `${name} is a property of these messages, and --header selects only by headers. Choose a header that get_messages shows`,
+      )
+  }
+}
+
+/** Counts the matches among the `total` messages of a move, or returns `undefined` if the sample cannot have them all. */
+export async function countSelected(
+  filter: HeaderFilter,
+  backlog: Backlog,
+  total: number,
+): Promise<number | undefined> {
+  const sample = total <= maxSampleSize(backlog) ? await backlog.fetchSample() : undefined
+  return sample?.isComplete ? selectMessages(sample.messages, filter).length : undefined
+}
 
 /** What the checks before a move assume that --header selects, because the real volume is known only afterwards. */
 export const smallestSelection = {messages: 1, bytes: 0}

@@ -14,10 +14,11 @@ import {fetchDepth, fetchRejectedCount, type InitialDepths} from '../../state/co
 import {generateMoveName} from '../../temporary.js'
 import type {Backlog} from './backlog.js'
 import {raiseDeliveryLimit, restoreDeliveryLimit} from './delivery_limit.js'
+import type {DestinationChecks, MoveDestination} from './destination.js'
 import {dataLossError, withRouteCleanup} from './errors.js'
 import type {MoveResult, ShovelOutcome, TemporaryRoute} from './route.js'
 import {IdleShovelError, moveChunk} from './shovel.js'
-import type {DestinationChecks, MoveDestination, MoveSource} from './source_destination.js'
+import type {MoveSource} from './source.js'
 
 /** What every move needs: a shovel, and counts that tell when it has finished. */
 export const moveRequirements = {

@@ -1,3 +1,4 @@
+import type {ReceivedMessage} from '../../../client/api/messages/index.js'
 import {getProperties} from '../../../client/api/messages/losses.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {DryRunEnd} from '../../../client/http/guards.js'
@@ -12,21 +13,30 @@ import type {Context} from '../../../output/context.js'
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
 import {listPermissionWarnings, planDeliveries} from '../lasting_exchange.js'
+import type {DestinationChecks} from './destination.js'
 import {dataLossError, withRouteCleanup} from './errors.js'
 import {type HeaderFilter, selectMessages, smallestSelection} from './header_filter.js'
 import {createResult, type MoveOptions, moveMessages} from './move.js'
 import {assertSurvivesNodeFailure} from './node_failures.js'
+import {chooseKey, type KeyChoice} from './original_keys.js'
 import {Origins} from './origins.js'
-import {maxPeekedMessages, peekAll, peekAtQuorumQueue} from './peek_all.js'
 import {RequeueRoute} from './requeue_route.js'
 import type {MoveResult} from './route.js'
-import type {DestinationChecks} from './source_destination.js'
+import type {Sample} from './sample.js'
+
+/** The origins to which messages return only if the user confirms them, by the reason. */
+export interface Doubts {
+  /** Only a header, which a publisher can forge, names them. */
+  untrusted: string[]
+  /** Their `dead-letter-routing-key` has replaced routing keys that rmqctl cannot restore. */
+  rekeyed: string[]
+}
 
 interface RequeueOptions extends Pick<MoveOptions, 'source' | 'total' | 'backlog' | 'signal'> {
   filter: HeaderFilter | undefined
   isLossAllowed: boolean
-  /** Asks whether messages may go to origins that only a header vouches for. Without it, they go there unasked. */
-  confirm: ((queues: readonly string[]) => Promise<boolean>) | undefined
+  /** Asks whether messages may go to doubtful origins. Without it, they go there unasked. */
+  confirm: ((doubts: Doubts) => Promise<boolean>) | undefined
 }
 
 export interface RequeueResult {
@@ -36,7 +46,7 @@ export interface RequeueResult {
   /** The number of selected messages that stay in the source, because they have no usable and confirmed origin. */
   unmatched: number
   /** The origins that the user has not confirmed. */
-  unconfirmed: string[]
+  unconfirmed: Doubts
 }
 
 /**
@@ -67,7 +77,9 @@ const isLengthRisk = ({cause}: Risk) => cause === 'max-length'
 
 class Requeue {
   readonly #origins: Origins
-  readonly #unconfirmed = new Set<string>()
+  readonly #unconfirmed: Doubts = {untrusted: [], rekeyed: []}
+  /** Has only the messages that --header selects. */
+  #sample: Sample | undefined
 
   constructor(
     readonly client: HttpClient,
@@ -84,59 +96,78 @@ class Requeue {
   }
 
   async preview(): Promise<readonly string[]> {
-    const {total, backlog} = this.options
+    const {total, backlog, confirm, isLossAllowed} = this.options
     const destinations = total > 0 ? this.#origins.expected : []
     await this.run().catch(ignoreError(DryRunEnd))
     // Of several likely origins, `run` checks only those that it finds in headers.
     if (destinations.length > 1) {
-      await this.#approve(destinations)
+      await this.#warnOfDeniedConsumers(destinations)
       const reason = await this.#findLoss(this.state, destinations, total, backlog.since)
       if (reason) this.client.warn(`${reason}. Messages from there may need --allow-data-loss.`)
     }
+    const rekeyed = destinations.find((name) => this.#chooseKey(name) === 'unknown')
+    if (rekeyed && confirm && !isLossAllowed)
+      this.client.warn(`'${rekeyed}' replaces the keys of its dead letters. Unless all had the same, they need --yes.`)
     return destinations
   }
 
   async run(): Promise<RequeueResult> {
-    const {total, filter} = this.options
+    const {total, filter, backlog} = this.options
     const {expected} = this.#origins
     if (total === 0) return this.#leaveAll(0)
-    const peeked = await this.#peek()
-    if (!peeked) return this.#move(await this.#approve(expected.length === 1 ? expected : []))
-
-    const selected = selectMessages(peeked, filter)
-    const named = selected.flatMap((message) => this.#origins.find(getProperties(message).headers ?? {})?.queue ?? [])
+    const sample = this.#needsSample ? await backlog.fetchSample() : undefined
+    this.#sample = sample && {...sample, messages: selectMessages(sample.messages, filter)}
+    const selected = sample?.messages.length ? this.#sample?.messages : undefined
+    const findOrigin = (message: ReceivedMessage) => this.#origins.find(getProperties(message).headers ?? {})?.queue
+    const named = selected?.flatMap((message) => findOrigin(message) ?? []) ?? (expected.length === 1 ? expected : [])
     const approved = await this.#approve([...new Set(named)])
-    const isRefused = expected.length === 0 && this.#unconfirmed.size > 0
-    if (approved.length === 0 && (peeked.length === total || isRefused)) return this.#leaveAll(selected.length)
-    return this.#move(approved, selected.length)
+    const {untrusted, rekeyed} = this.#unconfirmed
+    const isRefused = rekeyed.length > 0 || (expected.length === 0 && untrusted.length > 0)
+    if (approved.length === 0 && (sample?.isComplete || isRefused)) return this.#leaveAll(selected?.length ?? total)
+    return this.#move(approved, selected?.length)
   }
 
-  /** Reads the first messages, so that their origins can be checked and confirmed before any change. */
-  async #peek() {
-    const {source, total, backlog, filter, confirm} = this.options
+  /**
+   * Whether to read the first messages, so that their origins and keys can be checked and confirmed before any change. A
+   * peek at a quorum queue counts as a delivery, so it is made only where it can decide a question or a key.
+   */
+  get #needsSample(): boolean {
+    const {source, filter, confirm} = this.options
     const {expected} = this.#origins
-    if (expected.length === 1 && !filter) return undefined
-    if (source.type === 'classic') return peekAll(this.client, source, Math.min(total, maxPeekedMessages))
-    if (!confirm || expected.length > 0) return undefined
-    return (await peekAtQuorumQueue(this.client, this.context, source, backlog.messages_ready))?.slice(0, total)
+    const choices = expected.map((name) => this.#chooseKey(name))
+    if (source.type === 'quorum') return choices.includes('unknown') || (confirm !== undefined && expected.length === 0)
+    return filter !== undefined || choices.length !== 1 || choices[0] !== 'unchanged'
   }
+
+  #chooseKey = (queue: string): KeyChoice => chooseKey(this.state, this.#origins, queue, this.#sample)
 
   #leaveAll(unmatched: number): RequeueResult {
     const result = createResult(this.options.total)
-    return {result, requeued: new Map(), unmatched, unconfirmed: [...this.#unconfirmed]}
+    return {result, requeued: new Map(), unmatched, unconfirmed: this.#unconfirmed}
   }
 
-  /** Returns the queues that are trusted or confirmed, and warns of consumers that may not retry their messages. */
+  /** Returns the queues that raise no doubt or are confirmed, and warns of consumers that may not retry their messages. */
   async #approve(queues: readonly string[]): Promise<string[]> {
-    const {confirm, source} = this.options
-    const untrusted = queues.filter((name) => !this.#origins.isTrusted(name) && !this.#unconfirmed.has(name))
-    if (confirm && untrusted.length > 0 && !(await confirm(untrusted)))
-      for (const name of untrusted) this.#unconfirmed.add(name)
-    const approved = queues.filter((name) => !this.#unconfirmed.has(name))
-    const deliveries = planDeliveries(this.state.topology, approved)
-    for (const warning of await listPermissionWarnings(this.client, source.vhost, deliveries))
-      this.client.warn(`${warning}.`)
+    const {confirm, isLossAllowed} = this.options
+    const refused = this.#unconfirmed
+    const isOpen = (name: string) => !refused.untrusted.includes(name) && !refused.rekeyed.includes(name)
+    const open = queues.filter(isOpen)
+    const untrusted = open.filter((name) => !this.#origins.isTrusted(name))
+    const rekeyed =
+      isLossAllowed || this.#sample?.isDryRun ? [] : open.filter((name) => this.#chooseKey(name) === 'unknown')
+    if (confirm && untrusted.length + rekeyed.length > 0 && !(await confirm({untrusted, rekeyed}))) {
+      refused.untrusted.push(...untrusted)
+      refused.rekeyed.push(...rekeyed)
+    }
+    const approved = open.filter(isOpen)
+    await this.#warnOfDeniedConsumers(approved)
     return approved
+  }
+
+  async #warnOfDeniedConsumers(queues: readonly string[]): Promise<void> {
+    const deliveries = planDeliveries(this.state.topology, queues)
+    for (const warning of await listPermissionWarnings(this.client, this.options.source.vhost, deliveries))
+      this.client.warn(`${warning}.`)
   }
 
   /** Says why one of `queues` would lose messages if it alone received them all (with --header, one empty message). */
@@ -177,7 +208,12 @@ class Requeue {
     const {client, options} = this
     const checks = await this.#checkOrigins(queues)
     const approve = (found: readonly string[]) => this.#approve(found)
-    const route = new RequeueRoute(client, options.source, {...options, selected, origins: this.#origins, approve})
+    const findKey = (queue: string) => {
+      const choice = this.#chooseKey(queue)
+      return typeof choice === 'object' ? choice.routingKey : undefined
+    }
+    const sorting = {selected, origins: this.#origins, approve, findKey}
+    const route = new RequeueRoute(client, options.source, {...options, ...sorting})
     await route.openTo(queues)
     // The route checks the availability of the queues that it has messages for.
     const move = () => moveMessages(client, this.context.io, {...options, route, checks})
@@ -188,7 +224,7 @@ class Requeue {
       result: route.recount(sorted),
       requeued: new Map([...route.delivered].sort(([a], [b]) => (a < b ? -1 : 1))),
       unmatched: route.returned.unmatched,
-      unconfirmed: [...this.#unconfirmed],
+      unconfirmed: this.#unconfirmed,
     }
   }
 }

@@ -17,6 +17,8 @@ interface RequeueRouteOptions extends StagingOptions {
   origins: Origins
   /** Returns those of the origins found during the move to which messages may go. It may prompt the user. */
   approve: (queues: readonly string[]) => Promise<readonly string[]>
+  /** Returns the routing key with which messages return to an origin, or `undefined` if each keeps its own. */
+  findKey: (queue: string) => string | undefined
 }
 
 /** The first requests fetch fewer copies, because one message that the API cannot return fails the whole request. */
@@ -68,9 +70,9 @@ export class RequeueRoute extends StagedRoute {
   }
 
   async #addOrigin(name: string, isChecked: boolean): Promise<void> {
-    const {origins} = this.#options
+    const {origins, findKey} = this.#options
     const target = toQueueTarget({vhost: this.vhost, name}, origins.deadLettersHere(name) ? 'requeue' : 'move')
-    const staging = await this.addTarget(target, {isChecked})
+    const staging = await this.addTarget({...target, routingKey: findKey(name)}, {isChecked})
     this.#stagingByOrigin.set(name, staging)
     const deadLetter = origins.deadLettering.includes(name) ? await this.#predictDeadLetter(name) : undefined
     if (deadLetter?.queue) await this.bind(this.sortingExchange, staging, '', toMatchArguments(deadLetter.headers))

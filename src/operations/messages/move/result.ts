@@ -3,6 +3,7 @@ import {ToolError} from '../../../lib/errors.js'
 import {pluralize, selectPlural} from '../../../lib/text.js'
 import {describeMessages} from '../../../model/queue_counts.js'
 import {fetchCountIfKnown, type ResourceRef} from '../../state/counts.js'
+import type {Backlog} from './backlog.js'
 import type {Cancellation} from './cancellation.js'
 import type {MoveResult} from './route.js'
 
@@ -42,6 +43,17 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
   if (isStarved)
     return `At most ${pluralize(moved, 'message')} moved: another client has taken messages from '${source.name}' since they were counted`
   return `${pluralize(moved, 'message')} moved`
+}
+
+/**
+ * Returns the error (3) of a move that has ended normally, but without all the messages that were asked for.
+ *
+ * @param isMismatch whether the source had messages, and --header has selected none
+ */
+export function findShortfall(source: ResourceRef, {delayed}: Backlog, isMismatch: boolean): ToolError | undefined {
+  if (delayed) return new ToolError(delayed, 'partial')
+  const mismatch = `no message in '${source.name}' matches --header. Names and values must match exactly.`
+  return isMismatch ? new ToolError(mismatch, 'partial') : undefined
 }
 
 /** The number of moved messages is unknown after a failure, so the error gives the current lengths instead. */

@@ -1,9 +1,10 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import type {Io} from '../../../output/io.js'
+import type {MoveDestination} from './destination.js'
 import {withRouteCleanup} from './errors.js'
 import {createResult, moveMessages} from './move.js'
+import type {MoveRequest} from './request.js'
 import {type MoveResult, TemporaryRoute} from './route.js'
-import type {MoveDestination, MoveRequest} from './source_destination.js'
 import {StagedRoute} from './staged_route.js'
 import {toQueueTarget} from './staging_queues.js'
 

@@ -64,7 +64,7 @@ describe('a move out of a quorum queue', () => {
   })
 
   it('still reports that nothing was changed if a check fails after its peek', async () => {
-    broker.addQueue('a', createMessages(1), quorum)
+    broker.addQueue('a', createMessages(1, {task: 'pdf'}), quorum)
     broker.on(/^GET \/vhost-limits/, () => [200, [{vhost: '/', value: {'max-queues': 2}}]])
     expect(await move('--header', 'task=pdf')).toMatchObject({exitCode: 69})
   })

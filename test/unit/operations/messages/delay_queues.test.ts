@@ -82,10 +82,86 @@ describe.each(['dlx', ''])('a delay queue that dead-letters by key to the exchan
     expect(await restore(['jobs', 'mails'])).toMatchObject({exitCode: 3})
   })
 
-  it('gets moved messages with the option that the refusal names', async () => {
-    const move = (...options: string[]) => run('move_messages', 'jobs', 'delay', ...options)
-    expect(await move()).toMatchObject({exitCode: 2, stderr: expect.stringContaining('use --routing-key')})
+  const move = (...options: string[]) => run('move_messages', 'jobs', 'delay', ...options)
+  const fill = (count: number, routingKey: string, headers?: Record<string, unknown>) =>
+    broker.addQueue(
+      'jobs',
+      createMessages(count, headers).map((message) => ({...message, routingKey})),
+    )
+
+  it.each([
+    [1, 'typo'],
+    [1001, 'jobs'],
+  ])('gets %i moved messages with the key %s only with the option that the refusal names', async (count, key) => {
+    fill(count, key)
+    expect(await move()).toMatchObject({exitCode: 2, stderr: expect.stringContaining('Add --routing-key')})
     expect(await move('--routing-key', 'typo')).toMatchObject({exitCode: 2})
     expect(await move('--routing-key', 'jobs')).toMatchObject({exitCode: 0})
+  })
+
+  it('gets moved messages whose keys a peek shows to be routed', async () => {
+    fill(3, 'mails')
+    expect(await move('--dry-run')).toMatchObject({exitCode: 0, stderr: expect.stringContaining('cannot rule out')})
+    expect(await move()).toMatchObject({exitCode: 0})
+  })
+
+  it.each([
+    ['3.13.7', 'expired', 2],
+    ['3.13.7', 'rejected', 0],
+    ['4.2.5', 'expired', 0],
+  ])(
+    'on %s returns a moved message to the queue in which it was %s, unless that is a cycle',
+    async (version, reason, exitCode) => {
+      Object.assign(broker, {version})
+      fill(1, 'mails', {
+        'x-death': [{queue: 'mails', reason, exchange: '', count: 1, time: 1, 'routing-keys': ['mails']}],
+      })
+      expect(await move()).toMatchObject({exitCode})
+    },
+  )
+})
+
+describe.each(['classic', 'quorum'])('messages with their own expiration in a %s queue', (type) => {
+  const toQueue = (name: string) => ({'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': name})
+  const move = (...options: string[]) => run('-q', 'move_messages', 'delay', 'parked', ...options)
+  let broker: FakeBroker
+
+  function fill(expiration: string, args: object = toQueue('jobs')) {
+    const messages = [
+      {payload: 'plain', headers: {kind: 'plain'}},
+      {payload: 'expiring', properties: {expiration}},
+    ]
+    broker.addQueue('delay', messages, {'x-queue-type': type, ...args})
+  }
+
+  beforeEach(() => {
+    useFakeClock({minSleepMs: 1000})
+    broker = new FakeBroker()
+    for (const name of ['jobs', 'parked']) broker.addQueue(name)
+    fill('60000')
+  })
+
+  it.each<[string, () => unknown]>([
+    ['without a dead-letter exchange', () => {}],
+    ['whose dead-letter queue is missing', () => broker.addQueue('parked', [], toQueue('missing'))],
+    ['that lacks the consumer of the source', () => [fill('60000', {}), broker.consumedQueues.add('delay')]],
+  ])('are not moved to a queue %s', async (_, arrange) => {
+    arrange()
+    const stderr = expect.stringMatching(/their own expiration of 1 minute.*Start its consumers.*--allow-data-loss/)
+    expect(await move()).toMatchObject({exitCode: 2, stderr})
+    expect([broker.startedShovels, broker.leftovers]).toEqual([[], []])
+  })
+
+  it.each<[string, () => unknown, string[]]>([
+    ['the destination has a consumer', () => broker.consumedQueues.add('parked'), []],
+    ['the destination dead-letters them', () => broker.addQueue('parked', [], toQueue('jobs')), []],
+    ['they last a week', () => fill('604800000'), []],
+    ['the source would drop them too', () => fill('60000', {}), []],
+    ['--count leaves them out', () => {}, ['--count', '1']],
+    ['--header leaves them out', () => {}, ['--header', 'kind=plain']],
+    ['the loss is allowed', () => {}, ['--allow-data-loss']],
+  ])('are no obstacle if %s', async (_, arrange, options) => {
+    arrange()
+    expect(await move(...options)).toMatchObject({exitCode: 0, stderr: ''})
   })
 })

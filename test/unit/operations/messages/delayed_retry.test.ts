@@ -118,12 +118,13 @@ describe('get_messages', () => {
 })
 
 describe.each(['move_messages jobs other', 'requeue_messages jobs', 'get_messages jobs --remove'])('%s', (line) => {
-  const warning = "Warning: 3 messages are delayed for a retry, and will remain in 'jobs'."
+  const warning = "3 messages are delayed for a retry, and will remain in 'jobs'."
+  const exitCode = line.startsWith('get_messages') ? 0 : 3
 
   it.each(['', ' --dry-run'])('says that delayed messages remain%s', async (option) => {
     addJobs(retry, {withheld: 3})
     const stderr = expect.stringContaining(warning)
-    expect(await rmqctl(`${line} --count=5${option}`)).toMatchObject({exitCode: 0, stderr})
+    expect(await rmqctl(`${line} --count=5${option}`)).toMatchObject({exitCode: option ? 0 : exitCode, stderr})
   })
 
   it('does not mention them if enough are ready', async () => {
@@ -149,7 +150,7 @@ describe.each(['move_messages jobs other', 'requeue_messages jobs', 'get_message
   it('names both causes if the statistics lack the count', async () => {
     addJobs({...retry, ...atLeastOnce}, {withheld: 7})
     const stderr = expect.stringContaining('7 messages are delayed for a retry or waiting to be dead-lettered')
-    expect(await rmqctl(`${line} --count=5`)).toMatchObject({exitCode: 0, stderr})
+    expect(await rmqctl(`${line} --count=5`)).toMatchObject({exitCode, stderr})
   })
 
   it.each([{}, {'x-delivery-limit': -1}, {'x-delivery-limit': 5, ...atLeastOnce}])(
@@ -214,7 +215,11 @@ describe('a replacement', () => {
 
 describe.each([
   ['a replacement', 2, replaceJobs],
-  ['a move by header', 69, (...options: string[]) => run('move_messages', 'jobs', 'other', '--header=a=b', ...options)],
+  [
+    'a move by header',
+    69,
+    (...options: string[]) => run('move_messages', 'jobs', 'other', '--header=x-last-death-queue=other', ...options),
+  ],
 ])('%s under an operator policy with delayed retry', (_, refusalCode, start) => {
   it.each([[[]], [['--allow-data-loss']]])(
     'moves nothing if it matches the temporary queues, with %j',

@@ -53,13 +53,46 @@ describe.each(['classic', 'quorum'])('move_messages --header from a %s queue', (
     expect([contents()[1], broker.leftovers]).toEqual([moved, []])
   })
 
-  it('warns if nothing matches', async () => {
+  it('exits with 3 if nothing matches, and republishes nothing that a peek has shown', async () => {
     expect(await move('b', '--header', 'task=typo')).toMatchObject({
-      exitCode: 0,
-      stdout: expect.stringContaining('0 messages moved'),
-      stderr: expect.stringContaining('no message matches'),
+      exitCode: 3,
+      stderr: expect.stringContaining("0 messages moved, because no message in 'a' matches"),
     })
-    expect(broker.startedShovels.length > 0).toBe(type === 'quorum')
+    expect(broker.startedShovels).toEqual([])
+  })
+
+  describe.each(['move_messages a b', 'requeue_messages a --yes'])('as for %s', (line) => {
+    const select = (...options: string[]) => run(...line.split(' '), '--header', ...options)
+    const fill = (count: number, fields = {}) =>
+      broker.addQueue(
+        'a',
+        createMessages(count).map((message) => ({...message, ...fields})),
+        {'x-queue-type': type},
+      )
+
+    it.each([
+      [0, 0],
+      [3, 3],
+      [1001, 3],
+    ])('with %i messages of which none matches exits with %i', async (count, exitCode) => {
+      fill(count)
+      expect(await select('task=typo')).toMatchObject({exitCode})
+      expect(broker.getPayloads('a')).toHaveLength(count)
+    })
+
+    it('refuses the name of a property before any change', async () => {
+      fill(1001, {properties: {message_id: 'm7'}})
+      const stderr = expect.stringContaining('message_id is a property')
+      expect(await select('message_id=m7')).toMatchObject({exitCode: 2, stderr})
+      expect([broker.startedShovels, broker.leftovers]).toEqual([[], []])
+      expect(await select('message_id=m7', '--allow-data-loss')).toMatchObject({exitCode: 3})
+    })
+
+    it('selects by a header that has the name of a property', async () => {
+      fill(2, {properties: {type: 'mail'}, headers: {type: 'Mail', 'NServiceBus.FailedQ': 'b'}})
+      expect(await select('type=Mail')).toMatchObject({exitCode: 0})
+      expect(contents()).toEqual(['', 'm1,m2'])
+    })
   })
 
   it('sets the routing key of the selected messages only', async () => {

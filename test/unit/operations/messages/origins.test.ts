@@ -91,7 +91,10 @@ describe.each(['classic', 'quorum'])('a %s error queue', (type) => {
   it('of Spring is replayed only to the consumer group that dead-letters to it', async () => {
     addGroups('sales', 'billing')
     broker.addQueue('sales', [], deadLetterTo('dead'))
-    expect(await replay('dead', [fromSpring, {'x-last-death-queue': 'sales'}])).toMatchObject({exitCode: 0})
+    const death = {queue: 'sales', reason: 'rejected', exchange: 'events', count: 1, time: 1, 'routing-keys': ['paid']}
+    const deadLetter = {'x-last-death-queue': 'sales', 'x-death': [death]}
+    expect(await replay('dead', [fromSpring, deadLetter])).toMatchObject({exitCode: 0})
+    expect(broker.queues.get('sales')?.messages).toMatchObject([{routingKey: 'paid'}, {routingKey: 'paid'}])
     expect([broker.getPayloads('sales')?.sort(), broker.getPayloads('billing')]).toEqual([['m1', 'm2'], []])
   })
 

@@ -58,7 +58,7 @@ describe('a staging queue', () => {
   it('has a policy of its own from its declaration until it is empty', async () => {
     await requeue()
     const steps = broker.writes
-      .filter((request) => !request.endsWith('-copies'))
+      .filter((request) => !request.endsWith('-copies') && request !== 'POST /queues/failed/get')
       .flatMap((request) => /^\w+ \/(policies|queues|parameters)/.exec(request)?.[0] ?? [])
     expect([...new Set(steps)]).toEqual([
       'PUT /policies',
@@ -88,7 +88,7 @@ describe('a staging queue', () => {
   ])('counts towards a max-queues of %i before any change', async (limit, exitCode) => {
     broker.on(/^GET \/vhost-limits/, () => [200, [{vhost: '/', value: {'max-queues': limit}}]])
     expect(await requeue()).toMatchObject({exitCode})
-    expect(broker.writes.length > 0).toBe(exitCode === 0)
+    expect(broker.writes.some((request) => !request.endsWith('/get'))).toBe(exitCode === 0)
   })
 })
 
@@ -138,6 +138,8 @@ describe('staged messages', () => {
     {arrivals: [{payload: 'new'}], failed: ['new'], staged: ['m1', 'm2']},
   ])('push no new dead letter out of a limited source: $arrivals', async ({arrivals, failed, staged}) => {
     const {messages} = broker.addQueue('failed', createMessages(2), {'x-max-length': 2})
+    // Without a peek, only sorting the messages shows that they have no origin.
+    broker.once(/^POST \/queues\/failed\/get/, () => [500])
     broker.once(/^GET \/parameters\/shovel\/rmqctl/, () => void messages.push(...arrivals))
     expect(await requeue()).toMatchObject({exitCode: 3})
     expect([contents().failed, listStaged()]).toEqual([failed, staged])

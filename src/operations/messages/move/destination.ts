@@ -1,0 +1,118 @@
+import * as queues from '../../../client/api/queues/index.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {clock} from '../../../lib/clock.js'
+import type {Expiry} from '../../../model/risks/arrivals.js'
+import {isExempt} from '../../../model/risks/exemptions.js'
+import {describeRisk, type Risk} from '../../../model/risks/risk.js'
+import type {VhostState} from '../../../model/vhost_state.js'
+import type {ResourceRef} from '../../state/counts.js'
+import {loadVhost, type Needs} from '../../state/load.js'
+import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
+import {warnOfDeniedConsumers} from '../lasting_exchange.js'
+import {assertDeadLettersRouted} from './dead_letter_keys.js'
+import {dataLossError} from './errors.js'
+import {listExpiries} from './expiry.js'
+import {smallestSelection} from './header_filter.js'
+import {assertSurvivesNodeFailure} from './node_failures.js'
+import type {MoveRequest} from './request.js'
+import {refuseUnread} from './sample.js'
+import {fetchAvailableQueue} from './source.js'
+
+/** The checks of the destination queues, which a move repeats as it goes on. */
+export interface DestinationChecks {
+  /**
+   * Returns how many more messages fit into the queues that reject publishes when full; `Infinity` if none does.
+   *
+   * @param since a `clock.now()` time, by default now. Queue lengths measured before it are too old to use.
+   */
+  fetchCapacity: (since?: number) => Promise<number>
+  /** Reloads the queues, and says why they would lose this many more messages. Always `undefined` with --allow-data-loss. */
+  findLoss: (messages: number) => Promise<string | undefined>
+}
+
+export interface MoveDestination extends ResourceRef, DestinationChecks {
+  /** Whether the queue may reject messages, which the shovel then requeues in the source. */
+  mayReject: boolean
+}
+
+/**
+ * Checks that a queue can keep the messages of a move. It may peek at the source, and changes nothing else.
+ *
+ * @throws ToolError (65) if the queue does not exist, (69) if it is unavailable, (2) if messages would be lost
+ */
+export async function fetchMoveDestination(
+  client: HttpClient,
+  queueRef: ResourceRef,
+  request: MoveRequest,
+): Promise<MoveDestination> {
+  const {vhost, name} = queueRef
+  const {total, backlog, routingKey, isLossAllowed} = request
+  await fetchAvailableQueue(client, queueRef)
+  const initial = await loadVhost(client, vhost, toNeeds(name, [{routingKey}]))
+  if (!initial.findQueue(name)) throw queues.notFoundError(vhost, name)
+  const isChecked = total > 0 && !isLossAllowed
+  const expiries = isChecked ? await listExpiries(client, initial, name, request) : [{routingKey}]
+  const load = () => loadVhost(client, vhost, toNeeds(name, expiries))
+  const isLoaded = expiries.every((each) => each.routingKey === routingKey && each.ttlMs === undefined)
+  const state = isLoaded ? initial : await load()
+  if (!state.findQueue(name)) throw queues.notFoundError(vhost, name)
+  const findRisk = (current: VhostState, messages: number, since: number) =>
+    findMoveRisk(client, current, name, {...request, total: messages, expiries}, since)
+  const risk = isLossAllowed ? undefined : await findRisk(state, total, backlog.since)
+  if (risk) await refuse(client, state, risk, request)
+  if (isChecked) {
+    await assertSurvivesNodeFailure(client, request.source, queueRef)
+    await assertDeadLettersRouted(client, state, name, request)
+  }
+  if (total > 0) await warnOfDeniedConsumers(client, queueRef)
+  return {
+    ...queueRef,
+    mayReject: state.possibleRetentions(name).some((each) => !each.dropsOldest),
+    fetchCapacity: (since) => fetchMinCapacity(client, state, [name], {since}),
+    async findLoss(messages) {
+      if (isLossAllowed) return undefined
+      const current = await load()
+      const currentRisk = current.findQueue(name) && (await findRisk(current, messages, clock.now()))
+      return currentRisk && describeRisk(currentRisk)
+    },
+  }
+}
+
+function toNeeds(name: string, expiries: readonly Expiry[]): Needs {
+  // For a single queue, `loadVhost` reads its consumers and its dead-letter route only if it has a limit of its own.
+  if (expiries.some(({ttlMs}) => ttlMs !== undefined)) return {queues: 'all', exchanges: 'all'}
+  // A dead letter that is sent to the default exchange goes to the queue that its routing key names.
+  return {queues: [name, ...expiries.flatMap(({routingKey}) => routingKey || [])]}
+}
+
+async function findMoveRisk(
+  client: HttpClient,
+  state: VhostState,
+  name: string,
+  {source, total, filter, selected, expiries}: MoveRequest & {expiries: readonly Expiry[]},
+  since: number,
+): Promise<Risk | undefined> {
+  const volume = filter ? {...smallestSelection, messages: selected ?? 1} : {messages: total}
+  const risks = await measureArrivalRisks(client, state, [name], {source, expiries, ...volume}, since)
+  return risks.find((risk) => !isExempt('move', risk))
+}
+
+/** Refuses a move (2) for `risk`, and names the safe way if messages would expire. */
+async function refuse(client: HttpClient, state: VhostState, risk: Risk, request: MoveRequest): Promise<void> {
+  const reason = describeRisk(risk)
+  if (risk.cause !== 'message-ttl') throw dataLossError(reason)
+  if (request.routingKey === undefined && routesSomeKeys(state, risk.name)) {
+    const cure = 'Add --routing-key with a key that its dead-letter exchange routes'
+    return refuseUnread(client, await request.backlog.fetchSample(), `${reason}. ${cure}`)
+  }
+  throw dataLossError(`${reason}. Start its consumers first, or give it a dead-letter queue that keeps them`)
+}
+
+/** Whether the loss of a queue's expired messages depends on their routing keys. */
+function routesSomeKeys(state: VhostState, name: string): boolean {
+  return state.possibleRetentions(name).some((retention) => {
+    const {deadLetterExchange: exchange, deadLetterKey} = retention
+    if (exchange === undefined || deadLetterKey !== undefined) return false
+    return exchange === '' || state.routing.reachesQueue(exchange) === 'possibly'
+  })
+}

@@ -1,0 +1,86 @@
+import * as messages from '../../../client/api/messages/index.js'
+import {clusterSupports} from '../../../client/api/versions.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {DryRunEnd} from '../../../client/http/guards.js'
+import {HttpError, TooLarge, ToolError} from '../../../lib/errors.js'
+import {poll} from '../../../lib/poll.js'
+import type {Context} from '../../../output/context.js'
+import {fetchDepth, type QueueDepth} from '../../state/counts.js'
+import {withPeeks} from '../peek.js'
+import {planRequeueAtHead} from './delivery_limit.js'
+import {dataLossError} from './errors.js'
+import type {MoveSource} from './source.js'
+
+/** The first messages of a move, without their payloads. */
+export interface Sample {
+  /** Empty if a peek could drop, delay or reorder messages, if the API cannot return them, and in a dry run. */
+  messages: messages.ReceivedMessage[]
+  /** Whether these are all messages of the move. */
+  isComplete: boolean
+  /** Whether only the dry run has prevented the peek, so that the real move will know more. */
+  isDryRun: boolean
+}
+
+/**
+ * Returns the most messages that a sample has. The time that a classic queue takes to requeue them grows with the square
+ * of their number, and a quorum queue shuffles more than 32 (seen on 4.2.5).
+ */
+export const maxSampleSize = ({type}: Pick<MoveSource, 'type'>): number => (type === 'quorum' ? 30 : 1000)
+
+const maxPeekDurationMs = 60_000
+const requeueTimeoutMs = 5000
+
+/**
+ * Returns a function that gives the sample for a move of `total` messages: `POST /api/queues/{vhost}/{name}/get`. Only its
+ * first call peeks, because each peek at a quorum queue counts as a delivery. Call it before the move begins.
+ */
+export function createSampler(client: HttpClient, context: Context, source: MoveSource) {
+  let peeking: Promise<Omit<Sample, 'isComplete'>> | undefined
+  return async (total: number): Promise<Sample> => {
+    peeking ??= peek(client, context, source, total)
+    const {messages: peeked, isDryRun} = await peeking
+    return {messages: peeked.slice(0, total), isComplete: peeked.length >= total, isDryRun}
+  }
+}
+
+/** Refuses a move (2) for a `reason` that only unread messages give. A dry run reads none, so it warns instead. */
+export function refuseUnread(client: HttpClient, {isDryRun}: Sample, reason: string): void {
+  if (!isDryRun) throw dataLossError(reason)
+  client.warn(`a dry run reads no message, so it cannot rule out that ${reason}.`)
+}
+
+async function peek(client: HttpClient, context: Context, source: MoveSource, total: number) {
+  // A peek deletes the policy that it sets. Its own client keeps these writes out of the changes of the command.
+  const peekClient = client.withTimeout(Math.min(client.remainingMs, maxPeekDurationMs) / 1000)
+  try {
+    const peeked = await (source.type === 'quorum'
+      ? peekAtQuorumQueue(peekClient, context, source)
+      : peekAtClassicQueue(peekClient, source, Math.min(total, maxSampleSize(source))))
+    return {messages: peeked, isDryRun: false}
+  } catch (error) {
+    const isRefused = error instanceof ToolError && HttpError.is(error.cause, 400)
+    const isUnreadable = error instanceof messages.UnreadableMessages || error instanceof TooLarge
+    if (isRefused || isUnreadable || error instanceof DryRunEnd)
+      return {messages: [], isDryRun: error instanceof DryRunEnd}
+    throw error
+  }
+}
+
+async function peekAtClassicQueue(client: HttpClient, source: MoveSource, count: number) {
+  const before = await fetchDepth(client, source)
+  const peeked = await messages.get(client, source, {count, ackMode: 'keep', truncate: 0})
+  // The broker responds before it has requeued the messages, and a shovel would skip those that are not back yet.
+  const until = (depth: QueueDepth) => depth.messages_unacknowledged <= before.messages_unacknowledged
+  await poll(() => fetchDepth(client, source), {until, intervalMs: 20, timeoutMs: requeueTimeoutMs})
+  return peeked
+}
+
+async function peekAtQuorumQueue(client: HttpClient, context: Context, source: MoveSource) {
+  if (source.risk || source.retryDelay) return []
+  const plan = source.temporaryPolicy ? source : await planRequeueAtHead(client, source)
+  if (!plan.temporaryPolicy) return []
+  // A peek at only some of the redelivered messages would put them behind the others. 3.10 shuffles even a few.
+  const count = (await clusterSupports(client, 'requeueAtTail')) ? maxSampleSize(source) : 1
+  const request = {count, ackMode: 'keep', truncate: 0} as const
+  return withPeeks(client, context, plan, (run) => run(() => messages.get(client, source, request)))
+}

@@ -1,0 +1,60 @@
+import * as queues from '../../../client/api/queues/index.js'
+import {assertAvailable} from '../../../client/api/queues/unavailable.js'
+import * as session from '../../../client/api/session/index.js'
+import {QueueNotFound} from '../../../client/broker_errors.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {ToolError} from '../../../lib/errors.js'
+import type {Queue} from '../../../model/queue.js'
+import {describeRisk} from '../../../model/risks/risk.js'
+import type {ResourceRef} from '../../state/counts.js'
+import {
+  type DeliveryLimitPlan,
+  describeDeadLettering,
+  fetchDeadLetterQueues,
+  planDeliveryLimit,
+  type SourceQueue,
+} from './delivery_limit.js'
+import {dataLossError} from './errors.js'
+
+const fields = ['name', 'type', 'auto_delete', 'arguments']
+
+export type MoveSource = SourceQueue & DeliveryLimitPlan
+
+/** @throws ToolError (65) if the queue does not exist, (69) if it is unavailable */
+export async function fetchAvailableQueue(client: HttpClient, {vhost, name}: ResourceRef): Promise<Queue> {
+  session.assertNoNewline(name)
+  await assertAvailable(client, vhost, [name])
+  return queues.get(client, vhost, name, fields).catch(async (error) => {
+    throw error instanceof QueueNotFound ? await queues.notFoundErrorWithHint(client, vhost, name) : error
+  })
+}
+
+/**
+ * Fetches the source queue of a move and checks that a shovel can consume from it.
+ *
+ * @throws ToolError (65) if it does not exist, (69) if it is unavailable, a stream or an auto-delete queue, (2) if it
+ *   may drop messages during the move and `isLossAllowed` is false
+ */
+export async function fetchMoveSource(
+  client: HttpClient,
+  queueRef: ResourceRef,
+  isLossAllowed: boolean,
+): Promise<MoveSource> {
+  const queue = await fetchAvailableQueue(client, queueRef)
+  const {type, auto_delete: isAutoDelete} = queue
+  if (type === 'stream')
+    throw new ToolError(`'${queueRef.name}' is a stream: its messages can be read, but not moved.`, 'unavailable')
+  if (isAutoDelete)
+    throw new ToolError(
+      `'${queueRef.name}' is an auto-delete queue: it would be deleted after the move, with any remaining messages.`,
+      'unavailable',
+    )
+  const plan = await planDeliveryLimit(client, {...queue, ...queueRef})
+  if (plan.risk && !isLossAllowed) {
+    const targets = await fetchDeadLetterQueues(client, {...queue, ...queueRef}, {mayWait: true})
+    if (targets.length === 0)
+      throw dataLossError(`${describeRisk(plan.risk)}, and no dead-letter queue is certain to keep them`)
+    client.warn(`${describeDeadLettering(queueRef.name, targets)}.`)
+  }
+  return {...queueRef, type, arguments: queue.arguments, ...plan}
+}
