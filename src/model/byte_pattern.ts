@@ -87,6 +87,23 @@ export const toExactPattern = (name: string) => `${toPrefixPattern(name)}$`
 /** Returns a pattern that matches names with this prefix, both in PCRE and in JavaScript. */
 export const toPrefixPattern = (prefix: string) => `^${prefix.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&')}`
 
+/** RabbitMQ rejects a longer pattern from 4.2.8 and 4.3.2 on. */
+const maxPatternBytes = 1024
+
+/** Joins the patterns of `items` with `|`, into as many patterns as the broker's size limit requires. */
+export function joinPatterns<T>(items: readonly T[], toPattern: (item: T) => string) {
+  const groups: {pattern: string; items: [T, ...T[]]}[] = []
+  for (const item of items) {
+    const last = groups.at(-1)
+    const joined = `${last?.pattern}|${toPattern(item)}`
+    if (last && Buffer.byteLength(joined) <= maxPatternBytes) {
+      last.pattern = joined
+      last.items.push(item)
+    } else groups.push({pattern: toPattern(item), items: [item]})
+  }
+  return groups
+}
+
 /** Returns one character per UTF-8 byte. ASCII, the common case, needs no conversion. */
 const toByteString = (text: string) => (isAscii(text) ? text : Buffer.from(text, 'utf8').toString('latin1'))
 

@@ -1,7 +1,7 @@
 import {groupValues} from '../../lib/collections.js'
 import {isSameJson, type Json, type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import {formatList} from '../../lib/text.js'
-import {toExactPattern} from '../byte_pattern.js'
+import {joinPatterns, toExactPattern} from '../byte_pattern.js'
 import {supports} from '../capabilities.js'
 import {
   type EffectivePolicy,
@@ -59,8 +59,8 @@ export function derivePreservingPolicies(transitions: readonly QueueTransition[]
     addIfHarmless(copyPolicies(group, {...target, rules}))
   const remainingGoals = goals.filter((goal) => !isMet(goal, rules))
   for (const group of groupValues(remainingGoals, ({after, definition}) => toCanonicalJson([after.type, definition])))
-    for (let start = 0; start < group.length; start += maxNamesPerPattern)
-      addIfHarmless([nameQueues(group.slice(start, start + maxNamesPerPattern) as Goals, {...target, rules})])
+    for (const {pattern, items} of joinPatterns(group, ({after}) => toExactPattern(after.name)))
+      addIfHarmless([nameQueues(items, pattern, {...target, rules})])
   return rules.policies.slice(target.rules.policies.length)
 }
 
@@ -183,18 +183,15 @@ function copyDefinition(source: NamedPolicy, {before, after}: Goal, version: str
   )
 }
 
-/** The most queue names in the pattern of one policy. PCRE limits the size of a compiled pattern to 64 KiB. */
-const maxNamesPerPattern = 100
-
 /**
  * Returns a policy for the exact names in `goals`, with the lowest priority that works, so that users can override it.
  */
-function nameQueues(goals: Goals, target: TargetVhost): NamedPolicy {
+function nameQueues(goals: Goals, pattern: string, target: TargetVhost): NamedPolicy {
   const [{source, after, definition}] = goals
   const competitors = goals.flatMap((goal) => resolveFor(goal.after, target.rules).policy ?? [])
   const draft = {
     name: goals.length === 1 ? after.name : (source?.name ?? 'converted'),
-    pattern: goals.map((goal) => toExactPattern(goal.after.name)).join('|'),
+    pattern,
     priority: competitors.length > 0 ? Math.max(...competitors.map(priorityOf)) + 1 : -1,
     definition,
   }

@@ -5,6 +5,7 @@ import {groupValues} from '../../../lib/collections.js'
 import {ToolError} from '../../../lib/errors.js'
 import {toCanonicalJson} from '../../../lib/json.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
+import {joinPatterns} from '../../../model/byte_pattern.js'
 import {type PolicyRules, resolvePossiblePolicies} from '../../../model/effective_policy.js'
 import type {NamedPolicy} from '../../../model/policy.js'
 import type {Queue} from '../../../model/queue.js'
@@ -26,9 +27,6 @@ import {comparedFields, temporaryDeliveryLimit} from './definition.js'
 
 // Closing a consumer's connection requeues messages, and so does a shovel that fails. An old quorum queue would drop
 // those that are at its delivery limit.
-
-/** Even with names of 255 bytes, the pattern stays within the size limit of PCRE. */
-const maxQueuesPerPolicy = 100
 
 /**
  * Plans how to keep a delivery limit from dropping messages while a queue is replaced.
@@ -87,9 +85,7 @@ export async function raiseDeliveryLimits(run: ReplacementRun, changedItems: rea
   // Queues share a policy, because the broker matches all queues again whenever one is set.
   for (const equalCopies of groupValues(copies, ({priority, definition}) => toCanonicalJson([priority, definition]))) {
     const [{priority, definition}] = equalCopies
-    const patterns = equalCopies.map(({pattern}) => pattern)
-    while (patterns.length > 0) {
-      const pattern = patterns.splice(0, maxQueuesPerPolicy).join('|')
+    for (const {pattern} of joinPatterns(equalCopies, (copy) => copy.pattern)) {
       const policy = {pattern, 'apply-to': 'queues', priority, definition}
       await policies.set(client, 'policies', vhost, `${run.name}.${computeChecksum(policy)}`, policy)
     }

@@ -120,12 +120,13 @@ describe('derivePreservingPolicies', () => {
   })
 
   it('uses one pattern for a whole virtual host, and short lists of names otherwise', () => {
-    const queues = Array.from({length: 250}, (_, index) => classic(`q${index}`))
+    const queues = Array.from({length: 250}, (_, index) => classic(`ä.${index}`))
     expect(convert(queues, {version: '4.2.5', includesFutureQueues: true}).derived).toMatchObject([{pattern: '.*'}])
     const {derived, changes} = convert(queues, {version: '4.2.5'})
     expect({names: derived.map(({name}) => name), changes}).toEqual({
       names: ['converted-quorum', 'converted-quorum-2', 'converted-quorum-3'],
       changes: [],
     })
+    for (const {pattern} of derived) expect(Buffer.byteLength(pattern)).toBeLessThanOrEqual(1024)
   })
 })
