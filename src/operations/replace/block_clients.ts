@@ -1,16 +1,19 @@
 import * as connections from '../../client/api/connections/index.js'
+import {listTrackedForUser} from '../../client/api/connections/tracked.js'
 import * as limits from '../../client/api/limits.js'
 import {findOrList} from '../../client/api/lookup.js'
-import {ignoreNotFound} from '../../client/broker_errors.js'
+import {ConnectionNotFound, ignoreNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {ignoreError} from '../../lib/errors.js'
 import type {Json} from '../../lib/json.js'
+import {consumeConcurrently} from '../../lib/parallel.js'
 import type {Journal} from './journal.js'
 
 type Users = Journal['blockedUsers']
 
 const connectionLimitName = 'max-connections'
 
-/** Saves the users' connection limits in the journal, sets them to 0, and closes the users' connections. */
+/** Saves the users' connection limits in the journal, sets them to 0, and disconnects the users. */
 export async function blockClients(
   client: HttpClient,
   journal: Journal,
@@ -27,11 +30,18 @@ export async function blockClients(
   await disconnectClients(client, journal)
 }
 
-/** Closes the connections of the journal's blocked users. */
-export async function disconnectClients(client: HttpClient, {blockedUsers}: Journal): Promise<void> {
+/** Closes the blocked users' connections to the journal's virtual host. Others may own exclusive queues, and stay. */
+export async function disconnectClients(client: HttpClient, {vhost, blockedUsers}: Journal): Promise<void> {
   if (blockedUsers.length === 0) return
   const reason = await connections.toCloseReason(client, 'rmqctl is replacing queues: reconnect in a few seconds')
-  for (const {user} of blockedUsers) await connections.closeForUser(client, user, reason)
+  const close = (name: string) => connections.close(client, name, reason).catch(ignoreError(ConnectionNotFound))
+  for (const {user} of blockedUsers) {
+    const tracked = await listTrackedForUser(client, user)
+    const names = tracked.filter((connection) => connection.vhost === vhost).map(({name}) => name)
+    // A blocked user gets no further connections, so one request can close them all.
+    if (names.length === tracked.length) await connections.closeForUser(client, user, reason)
+    else await consumeConcurrently(names, close)
+  }
 }
 
 /** Selects the blocked users whose connection limit is still 0: `GET /api/user-limits`. */

@@ -23,6 +23,13 @@ export interface TrackedConnection {
   peer_port?: number
 }
 
+const requestTracked = (client: HttpClient, requestPath: string): Promise<TrackedConnection[]> =>
+  client.list<TrackedConnection>(requestPath, {...noStatistics, columns: 'name,vhost,user,node'}, {name: 'string'})
+
+/** Lists the open connections of a user in all virtual hosts: `GET /api/connections/username/{username}`. */
+export const listTrackedForUser = async (client: HttpClient, username: string): Promise<TrackedConnection[]> =>
+  requestTracked(client, path`/connections/username/${username}`)
+
 /** With more users, waiting for the statistics is cheaper than one request for each user. */
 const maxUserCount = 24
 
@@ -38,12 +45,8 @@ const maxUserCount = 24
  * @returns `undefined` from 4.3 on, if `listUsernames` cannot list the users or finds more than `maxUserCount`
  */
 export async function listTracked(client: HttpClient, vhost?: string): Promise<TrackedConnection[] | undefined> {
-  const query = {...noStatistics, columns: 'name,vhost,user,node'}
-  const request = (requestPath: string) => client.list<TrackedConnection>(requestPath, query, {name: 'string'})
   const listByUser = async () => {
-    const requests = (await listUsernames(client, vhost))?.map(async (name) =>
-      request(path`/connections/username/${name}`),
-    )
+    const requests = (await listUsernames(client, vhost))?.map((name) => listTrackedForUser(client, name))
     return (requests && (await Promise.all(requests).catch(ignoreError(InvalidName))))?.flat()
   }
   const hasList = await nodeSupports(client, 'trackedConnections')
@@ -51,7 +54,8 @@ export async function listTracked(client: HttpClient, vhost?: string): Promise<T
   const isScoped = vhost !== undefined && session.isAdministrator(await session.whoami(client))
   const prefersUsers = !hasList || (isScoped && (await nodeSupports(client, 'closingByUser')))
   const listed =
-    (prefersUsers ? await listByUser() : undefined) ?? (hasList ? await request('/connections') : undefined)
+    (prefersUsers ? await listByUser() : undefined) ??
+    (hasList ? await requestTracked(client, '/connections') : undefined)
   return listed?.filter((connection) => (vhost ?? connection.vhost) === connection.vhost).map(withAddresses)
 }
 
