@@ -323,6 +323,8 @@ const capabilities = {
   listedDefaultQueueType: {since: '4.0.6', source: 'rabbit_mgmt_wm_vhosts.erl'},
   /** The list of deprecated features says which are denied. */
   deprecatedFeatureStates: {since: '4.1', source: 'seen on 4.0.5 and 4.2.5'},
+  /** The API lists the sessions and links of an AMQP 1.0 connection. */
+  amqp10Sessions: {since: '4.1', source: 'rabbit_mgmt_wm_connection_sessions.erl'},
   /** The application `cowlib` belongs to the core instead of a plugin. */
   cowlibInCore: {since: '4.1', source: 'deps/rabbit/Makefile'},
   /** A policy with `single-active-consumer` applies to quorum queues and streams. */

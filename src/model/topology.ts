@@ -9,7 +9,7 @@ export interface Exchange {
   internal: boolean
   arguments: JsonObject
   policy?: string | null
-  message_stats?: {publish_in?: number}
+  message_stats?: {publish_in?: number; publish_in_details?: {samples?: {sample: number; timestamp: number}[]}}
 }
 
 export type Binding = {

@@ -5,7 +5,7 @@ import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {InterceptingProxy} from '../helpers/intercepting_proxy.js'
 import {startNode, startNodes} from '../helpers/live/dedicated_brokers.js'
 import {clusterPollOptions, runCtl} from '../helpers/live/nodes.js'
-import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
+import {drainQueue, fillQueueByExchange} from '../helpers/live/queue_messages.js'
 import {sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
@@ -87,7 +87,7 @@ describe.runIf(!usesKhepri)('a network partition with Mnesia', {timeout: 600_000
   it('makes apply exit with 3 if its node loses the majority meanwhile', async () => {
     for (const queue of ['source', 'destination'])
       await sendRequest(mq3, 'PUT', `/queues/%2F/${queue}`, {durable: true})
-    await fillQueue(mq3, '/', 'source', 3, {persistent: true})
+    await fillQueueByExchange(mq3, '/', 'source', 3, {persistent: true})
     expect(await applyExchange(mq3, 'first', '--url', await interruptFirstWrite(isolate))).toMatchObject({
       exitCode: 3,
       stderr: expect.stringContaining(`its changes may be lost: ${mq3.node} cannot reach`),

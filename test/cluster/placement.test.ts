@@ -4,7 +4,7 @@ import {countBy} from '../../src/lib/collections.js'
 import {callApi} from '../helpers/broker/api.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
-import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
+import {drainQueue, fillQueueByExchange} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {getSharedCluster} from '../helpers/live/shared_cluster.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
@@ -35,7 +35,7 @@ const countLeaders = async (vhost: string) => Object.fromEntries(countBy(await l
 describe('replaced queues', {timeout: 180_000}, () => {
   it('have their leaders on all nodes, without another argument', async () => {
     await createQueues('spread', Array(9).fill(first))
-    await fillQueue(first, 'spread', 'q4', 3)
+    await fillQueueByExchange(first, 'spread', 'q4', 3)
     await expect.poll(() => sendRequest(first, 'GET', '/vhosts/spread/channels'), {timeout: 30_000}).toEqual([])
     await expectSuccess('convert_queues', '-p', 'spread')
     expect(await countLeaders('spread')).toEqual({[first.node]: 3, [second.node]: 3, [third.node]: 3})

@@ -4,6 +4,7 @@ import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.js'
 import {management, notFound} from '../helpers/management.js'
 import {createClassicQueue, mockBroker} from '../helpers/provisioning.js'
+import {createPublishStatistics} from '../helpers/replacement.js'
 import {run} from '../helpers/run.js'
 import {createToken} from '../helpers/tokens.js'
 
@@ -297,7 +298,7 @@ describe('apply with a policy that limits the length of a queue', () => {
 })
 
 describe('apply --replace of an exchange', () => {
-  const idle = {message_stats: {publish_in: 3, publish_in_details: {rate: 0}}}
+  const idle = createPublishStatistics()
   const replace = (...args: string[]) =>
     run(
       'apply',
@@ -307,7 +308,7 @@ describe('apply --replace of an exchange', () => {
     )
 
   it.each([
-    ['has had publishers (its statistics have publish_in)', idle, 'basic'],
+    ['has had publishers in the last ten minutes', idle, 'basic'],
     ['has no publish statistics (rates_mode is none)', {}, 'none'],
   ])('states in the plan that it %s', async (trigger, fields, mode) => {
     const broker = new FakeBroker()
@@ -321,6 +322,12 @@ describe('apply --replace of an exchange', () => {
       stderr: expect.stringContaining('the plan needs --allow-data-loss.'),
     })
     expect(broker.writes).toEqual([])
+  })
+
+  it('needs no option if its publishers stopped over ten minutes ago', async () => {
+    const broker = new FakeBroker()
+    broker.addExchange('a', 'fanout', createPublishStatistics(Number.NEGATIVE_INFINITY))
+    expect(await replace()).toMatchObject({exitCode: 0})
   })
 
   it('names an exchange whose risk is not accepted', async () => {

@@ -1,4 +1,6 @@
 import {describe, expect, it} from 'vitest'
+import {clock} from '../../src/lib/clock.js'
+import {useFakeClock} from '../helpers/clock.js'
 
 import {management} from '../helpers/management.js'
 import {createClassicQueue} from '../helpers/provisioning.js'
@@ -130,11 +132,11 @@ describe('convert_queues', () => {
       clients.map(({queue: name}) => ({queue: {name, vhost: '/'}, channel_details: {}})),
     )
     for (const {name, queue} of clients)
-      mockResponse(`/api/connections/${name}/sessions`, [{outgoing_links: [{queue_name: queue}]}])
-    broker({queues: [createClassicQueue('tasks'), createClassicQueue('log', {type: 'stream'})]})
+      mockResponse(`/api/connections/${name}/sessions`, [{outgoing_links: [{queue_name: queue}], incoming_links: []}])
+    broker({version: '4.2.5', queues: [createClassicQueue('tasks'), createClassicQueue('log', {type: 'stream'})]})
     const {exitCode, stdout, stderr} = await plan()
     expect({exitCode, stderr}).toEqual({exitCode: 2, stderr: expect.stringContaining('the plan needs --disconnect.')})
-    expect(stdout).toMatch(/temporarily blocks clients of web$/m)
+    expect(stdout).toMatch(/temporarily blocks clients of web from connecting to any vhost$/m)
   })
 
   it('skips a queue whose consumer is incompatible, if the others can still be declared', async () => {
@@ -201,6 +203,20 @@ describe('convert_queues', () => {
         /^Error: nothing was changed: "celery" stays classic: .* add --ignore-clients.*--disconnect/,
       ),
     })
+  })
+
+  it('waits until the channel of a new consumer reports its global QoS before 4.0', async () => {
+    useFakeClock()
+    const connection = '10.0.0.1:0 -> 10.0.0.9:5672'
+    const reportedAt = clock.now() + 4000
+    const listChannels = () => {
+      const count = Number(clock.now() >= reportedAt)
+      const details = {name: `${connection} (1)`, connection_details: {name: connection}}
+      return [{...details, user: 'web', consumer_count: count, global_prefetch_count: count}]
+    }
+    management().persist().get('/api/vhosts/%2F/channels').query(true).reply(200, listChannels)
+    broker({version: '3.13.7', queues: [createClassicQueue('jobs')], consumers: [['jobs', 'amqplib']]})
+    expect(await plan()).toMatchObject({exitCode: 2, stderr: expect.stringContaining('may use global QoS')})
   })
 
   it('counts a worker that polls with basic.get as a client', async () => {

@@ -299,23 +299,28 @@ describe('without a backlog', () => {
     const {exitCode, stdout, messages} = await run('convert_queues', '--yes')
     expect([exitCode, messages.at(-1)]).toEqual([2, 'Error: nothing was changed: the plan needs --disconnect.'])
     expect(stdout.match(/temporarily blocks clients of .*/g)).toEqual(
-      Array(2).fill('temporarily blocks clients of packer'),
+      Array(2).fill('temporarily blocks clients of packer from connecting to any vhost'),
     )
   })
 
-  it('convert_queues --disconnect refuses to end a clean session of the same user', async () => {
-    const {close} = await clients.subscribeMqtt(as('packer', mqttPort), 'news', 1, {clientId: 'scale'})
-    const isListed = async () => JSON.stringify(await get('/consumers')).includes('scaleqos1')
-    onTestFinished(async () => {
-      await close()
-      await vi.waitUntil(async () => !(await isListed()), clusterPollOptions)
-    })
-    await vi.waitUntil(isListed, clusterPollOptions)
-    expect(await run('convert_queues', '--disconnect', '--yes')).toMatchObject({
-      exitCode: 2,
-      stdout: expect.stringContaining('temporary subscription "mqtt-subscription-scaleqos1"'),
-    })
-  })
+  it.for([0, 1] as const)(
+    'convert_queues --disconnect refuses to end a clean QoS %i session of the same user',
+    async (qos) => {
+      const {close} = await clients.subscribeMqtt(as('packer', mqttPort), 'news', qos, {clientId: 'scale'})
+      // From 3.12 on, a subscription with QoS 0 has no consumer.
+      const path = qos === 0 && isVersionAtLeast('3.12') ? '/connections' : '/consumers'
+      const isListed = async () => /"scale"|scaleqos/.test(JSON.stringify(await get(path)))
+      onTestFinished(async () => {
+        await close()
+        await vi.waitUntil(async () => !(await isListed()), clusterPollOptions)
+      })
+      await vi.waitUntil(isListed, clusterPollOptions)
+      expect(await run('convert_queues', '--disconnect', '--yes')).toMatchObject({
+        exitCode: 2,
+        stdout: expect.stringContaining(`temporary subscription "mqtt-subscription-scaleqos${qos}"`),
+      })
+    },
+  )
 
   it('convert_queues --disconnect leaves the subscriptions working, also after they reconnect', async () => {
     expect(await run('convert_queues', '--disconnect', '--yes')).toMatchObject({exitCode: 0})

@@ -1,3 +1,4 @@
+import {clock} from '../../src/lib/clock.js'
 import type {JsonObject} from '../../src/lib/json.js'
 import {type ReplacementItem, temporaryObjectName} from '../../src/operations/replace/item.js'
 import type {Journal} from '../../src/operations/replace/journal.js'
@@ -24,3 +25,10 @@ export const createJournal = (overrides: Partial<Journal> = {}): Journal => ({
   blockedUsers: [],
   ...overrides,
 })
+
+/** Creates the statistics of an exchange whose counter last rose at a `clock.now()` time, by default a minute ago. */
+export function createPublishStatistics(publishedAt = clock.now() - 60_000) {
+  const timestamps = Array.from({length: 301}, (_, index) => clock.now() - index * 2000)
+  const samples = timestamps.map((timestamp) => ({timestamp, sample: timestamp >= publishedAt ? 2 : 1}))
+  return {message_stats: {publish_in: 2, publish_in_details: {samples}}}
+}

@@ -1,8 +1,8 @@
 import * as bulk from '../../client/api/definitions/bulk.js'
+import {fetchIdleMs} from '../../client/api/exchanges/idle_time.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
 import * as permissions from '../../client/api/permissions/index.js'
 import {listWithUnknownBindings} from '../../client/api/queues/unavailable.js'
-import {hasRates} from '../../client/api/statistics.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {runCheck} from '../../client/http/revalidation.js'
@@ -11,6 +11,7 @@ import {toCanonicalJson} from '../../lib/json.js'
 import {QueueUnavailable} from '../../model/queue_counts.js'
 import type {Exchange} from '../../model/topology.js'
 import type {ResourceRef} from '../state/counts.js'
+import {listAmqp10Publishers} from '../state/publishers.js'
 import {copyBindings, copyMissingBindings, listBindingCopies} from './bindings.js'
 import {createIncompleteError, createRedeclaredError, LeaseLostError} from './errors.js'
 import {type AbortOutcome, type ReplacementItem, type ResourceDefinition, temporaryObjectName} from './item.js'
@@ -60,13 +61,15 @@ export function matchesExchange(exchange: Exchange | undefined, definition: Reso
   return toCanonicalJson(live) === toCanonicalJson(definition)
 }
 
-/** Describes the risk from an exchange's publishers; `undefined` if rates are collected and show no publish. */
-export async function describePublishers(client: HttpClient, {vhost, name}: ResourceRef): Promise<string | undefined> {
-  const {message_stats: stats} = (await exchanges.find(client, vhost, name)) ?? {}
+/** Describes the risk from an exchange's publishers; `undefined` if it has had none for ten minutes. */
+export async function describePublishers(client: HttpClient, exchange: ResourceRef): Promise<string | undefined> {
+  const idleMs = await fetchIdleMs(client, exchange)
   const loss = 'may lose the messages published during the replacement: stop any publishers, then accept this risk'
-  // Neither a rate of 0 nor an empty list of connections rules out a client that connects for each message.
-  if (stats?.publish_in !== undefined) return `has had publishers (its statistics have publish_in), and ${loss}`
-  return (await hasRates(client)) ? undefined : `has no publish statistics (rates_mode is none), and ${loss}`
+  if (idleMs === 'unknown') return `has no publish statistics (rates_mode is none), and ${loss}`
+  if (Number.isFinite(idleMs)) return `has had publishers in the last ten minutes, and ${loss}`
+  return (await listAmqp10Publishers(client, exchange)).length > 0
+    ? `may have AMQP 1.0 publishers, and ${loss}`
+    : undefined
 }
 
 const toTemporaryExchange = (item: ReplacementItem) => ({...item, name: temporaryObjectName(item)})

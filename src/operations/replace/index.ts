@@ -3,6 +3,7 @@ import {assertNoNewline} from '../../client/api/session/index.js'
 import * as vhosts from '../../client/api/vhosts/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {path} from '../../client/http/path.js'
+import {clock} from '../../lib/clock.js'
 import {InvalidName, ignoreError, isPartialFailure, ToolError} from '../../lib/errors.js'
 import {formatList} from '../../lib/text.js'
 import type {Io} from '../../output/io.js'
@@ -10,13 +11,7 @@ import {removeShovel} from '../messages/move/shovel.js'
 import type {ResourceRef} from '../state/counts.js'
 import {isTemporary} from '../temporary.js'
 import {blockClients, unblockClients} from './block_clients.js'
-import {
-  createIncompleteError,
-  IncompleteReplacementError,
-  LeaseLostError,
-  LeftoverMessagesError,
-  QueueVanishedError,
-} from './errors.js'
+import {createIncompleteError, IncompleteReplacementError, LeaseLostError, QueueVanishedError} from './errors.js'
 import {replaceExchange} from './exchange.js'
 import type {ItemRef, ReplacementItem} from './item.js'
 import {describeJournal, quoteName, stoppedShovelsWarning} from './journal.js'
@@ -94,17 +89,17 @@ export interface ResumeOptions extends ReplaceOptions {
 /**
  * Finishes an interrupted replacement. A queue or exchange that cannot be replaced is rolled back, with a warning.
  *
- * @throws LeftoverMessagesError (3) at the very end, if a new queue could not accept all messages
+ * @throws ToolError (3) at the very end, if a queue has lost its messages or could not accept all of them
  * @throws ToolError as `replaceAll` and `ReplacementRun.recover` do
  */
 export async function resumeRun(client: HttpClient, io: Io, unfinished: UnfinishedRun, options: ResumeOptions) {
   const {items, changedItems, blockedUsers = [], defaultType, onQuorumQueueFilled} = options
   const shovels = await listShovelsToStop(client, changedItems, options.shovels ?? [])
-  let failure: ToolError | undefined
+  const failures: ToolError[] = []
   const onItemDone = ({name}: ReplacementItem, error?: ToolError) => {
-    if (error instanceof LeftoverMessagesError) failure = error
-    else if (error && !(error instanceof IncompleteReplacementError))
-      io.warn(`Warning: ${isPartialFailure(error) ? '' : `${quoteName(name)} is unchanged: `}${error.message}`)
+    if (!error || error instanceof IncompleteReplacementError) return
+    if (isPartialFailure(error)) failures.push(error)
+    else io.warn(`Warning: ${quoteName(name)} is unchanged: ${error.message}`)
   }
   const resume = async (run: ReplacementRun) => {
     const {journal} = run
@@ -121,7 +116,7 @@ export async function resumeRun(client: HttpClient, io: Io, unfinished: Unfinish
     await deletionMarks.clear(run.client, ({vhost, name}) => vhost === journal.vhost && isTemporary(name))
   }
   await ReplacementRun.recover(client, unfinished, (run) => restoringClients(io, run, shovels, () => resume(run)))
-  if (failure) throw failure
+  if (failures.length > 0) throw new ToolError(failures.map(({message}) => message).join(' '), 'partial')
 }
 
 /** Returns `cause` as a partial failure (3), or an IncompleteReplacementError if the rollback fails too. */
@@ -148,6 +143,7 @@ async function stopClients(
     for (const shovel of shovels) await removeShovel(client, shovel)
     await finishPendingMoves(client, journal.items)
     await blockClients(client, journal, run.saveJournal)
+    run.clientsStoppedAt = clock.now()
     return undefined
   } catch (error) {
     if (!(error instanceof ToolError) || error instanceof LeaseLostError) throw error

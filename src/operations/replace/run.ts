@@ -35,6 +35,8 @@ export class ReplacementRun {
   readonly isRecovered: boolean
   /** Whether the journal stays after a successful `execute`, because items are left for a later command. */
   keepsJournal = false
+  /** The `clock.now()` time from which the blocked users and the stopped shovels publish nothing. */
+  clientsStoppedAt = clock.now()
   #shovelProof: Promise<void> | undefined
   readonly #checksums: ChecksumWriter
   #lastWrite: Promise<unknown> = Promise.resolve()

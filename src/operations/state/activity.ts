@@ -1,14 +1,19 @@
 import * as channels from '../../client/api/channels.js'
-import type {Connection} from '../../client/api/connections/index.js'
+import {type Connection, list as listAmqpConnections} from '../../client/api/connections/index.js'
+import * as consumers from '../../client/api/consumers.js'
 import {listNamedVhosts} from '../../client/api/lookup.js'
 import * as environment from '../../client/api/nodes/environment.js'
+import {statisticsDelayMs} from '../../client/data_sources.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {groupBy} from '../../lib/collections.js'
 import {ignoreError, StatisticsDisabled} from '../../lib/errors.js'
+import {poll} from '../../lib/poll.js'
 import {type DeclarationRules, type QueueActivity, resolveDefaultType} from '../../model/behaviour/clients.js'
+import {supports} from '../../model/capabilities.js'
 import {countOf} from '../../model/queue_counts.js'
 import type {QueueRecord, VhostState} from '../../model/vhost_state.js'
 import * as clients from './clients.js'
+import {findPublishers} from './publishers.js'
 
 /** These types choose a queue by a hash and by the order of the bindings, which the API does not report. */
 const hashExchangeTypes = ['x-consistent-hash', 'x-modulus-hash']
@@ -26,13 +31,14 @@ export interface ClientFacts {
 
 /**
  * Fetches how clients use and declare each queue: `GET /api/consumers/{vhost}`, `/api/vhosts/{vhost}` and its
- * `connections` and `channels`. New clients appear within five seconds.
+ * `connections` and `channels`. New clients appear within five seconds, which it may wait for before RabbitMQ 4.0.
  *
  * @param state the virtual host, loaded with all queues, exchanges and bindings
  * @throws StatisticsDisabled (69)
  */
 export async function fetchClientFacts(client: HttpClient, state: VhostState): Promise<ClientFacts> {
   const {vhost, rules} = state.facts
+  if (supports(rules.version, 'globalPrefetchReport')) await awaitNewConsumers(client, vhost)
   const [receivers, connections, liveChannels, declarationSettings] = await Promise.all([
     clients.listReceiversByQueue(client, vhost),
     clients.listConnections(client, vhost),
@@ -76,11 +82,35 @@ export async function fetchClientFacts(client: HttpClient, state: VhostState): P
   return {activities, declarations: {...declarationSettings, vhostClients: listDeclaringClients(connections)}}
 }
 
+/**
+ * Waits until the statistics have the global QoS of new consumers. A channel reports it up to five seconds after its
+ * consumer is listed, together with its `consumer_count`.
+ */
+async function awaitNewConsumers(client: HttpClient, vhost: string): Promise<void> {
+  const listConsumingChannels = async () =>
+    new Set(
+      (await consumers.list(client, vhost, ['queue.name', 'channel_details'])).map(({channel_details: {name}}) => name),
+    )
+  // Unless its user is blocked for another reason, a consumer that is not listed yet keeps its queue from being deleted.
+  const mayBlock =
+    (await listConsumingChannels()).size > 0 || (await findPublishers(client, {vhost, name: ''})).isActive
+  if (!mayBlock) return
+  await listAmqpConnections(client, ['name', 'vhost', 'connected_at'], vhost)
+  const consuming = await listConsumingChannels()
+  const isReported = async () =>
+    (await channels.list(client, ['name', 'consumer_count'], vhost)).every(
+      ({name, consumer_count: count}) => count !== 0 || !consuming.has(name),
+    )
+  await client.waitFor('the statistics of new consumers', () =>
+    poll(isReported, {until: Boolean, intervalMs: 500, timeoutMs: statisticsDelayMs}),
+  )
+}
+
 /** The exchanges of Celery's default queue, events and remote control. They outlast its workers. */
 const celeryExchanges = ['celery', 'celeryev', 'celery.pidbox']
 
 /** Celery binds a task queue to the exchange `celery`, or to an exchange and a routing key named like the queue. */
-function findCeleryQueues({routing, topology}: VhostState): Set<string> {
+export function findCeleryQueues({routing, topology}: VhostState): Set<string> {
   if (!celeryExchanges.some((name) => routing.findExchange(name))) return new Set()
   const taskBindings = topology.bindings.filter(
     ({source, destination, routing_key: key}) => source === 'celery' || (source === destination && key === destination),

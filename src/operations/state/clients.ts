@@ -9,9 +9,9 @@ import {
 } from '../../client/api/connections/index.js'
 import {listConsumedQueues} from '../../client/api/connections/sessions.js'
 import * as consumers from '../../client/api/consumers.js'
-import * as exchanges from '../../client/api/exchanges/index.js'
 import * as queues from '../../client/api/queues/index.js'
-import {hasRates} from '../../client/api/statistics.js'
+import {getStatistics} from '../../client/api/queues/statistics.js'
+import {ignoreNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {getOrCompute, groupBy} from '../../lib/collections.js'
 import {mapConcurrently} from '../../lib/parallel.js'
@@ -19,6 +19,7 @@ import type {ClientApplication} from '../../model/application.js'
 import {supports} from '../../model/capabilities.js'
 import {countPolls, findPollingChannels, pollFields} from '../../model/polling.js'
 import {migrationPrefix} from '../temporary.js'
+import type {ResourceRef} from './counts.js'
 
 /** A client that consumes from a queue, or may poll it or publish to it. */
 export interface QueueClient {
@@ -146,17 +147,6 @@ const toQueueClient = ({user, name, connection_details: connection}: Channel): Q
 })
 
 /**
- * Lists the clients that may be publishing to the default exchange: `GET /api/exchanges/{vhost}/amq.default` and
- * `GET /api/vhosts/{vhost}/channels`. The API does not report the target queue. Returns none if the exchange has not
- * been used, and every client if the broker collects no message rates.
- */
-export async function listDefaultExchangePublishers(client: HttpClient, vhost: string): Promise<QueueClient[]> {
-  const {message_stats: stats} = (await exchanges.find(client, vhost, '')) ?? {}
-  if (stats?.publish_in) return listPublishers(client, vhost, true)
-  return (await hasRates(client)) ? [] : listPublishers(client, vhost, false)
-}
-
-/**
  * Lists the clients that may be publishing to any exchange of a virtual host: `GET /api/vhosts/{vhost}/channels`.
  *
  * @param isCounted whether the broker collects message rates. If not, every client is returned.
@@ -166,4 +156,13 @@ export async function listPublishers(client: HttpClient, vhost: string, isCounte
     .filter((channel) => isRealUser(channel.user))
     .filter((channel) => !isCounted || channel.message_stats?.publish)
     .map(toQueueClient)
+}
+
+/**
+ * Returns the name of the connection that owns an exclusive queue: `GET /api/queues/{vhost}/{name}`. It is `undefined` if
+ * that connection has closed, or is not in the statistics yet.
+ */
+export async function findOwnerConnection(client: HttpClient, queue: ResourceRef): Promise<string | undefined> {
+  const request = getStatistics<{owner_pid_details?: {name?: string}}>(client, queue, {columns: 'owner_pid_details'})
+  return (await ignoreNotFound(request))?.owner_pid_details?.name
 }

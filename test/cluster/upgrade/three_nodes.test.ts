@@ -1,7 +1,7 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 import type {Broker} from '../../helpers/broker/index.js'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.js'
 import {createVhost} from '../../helpers/live/requests.js'
 import {eventually, ids, listNames, UpgradeFixture} from './upgrade_fixture.js'
 
@@ -36,7 +36,7 @@ describe('check_upgrade for three nodes, from 3.13.7 to 4.3', {timeout: 400_000}
       const channel = await upgrade.openChannel('%2F')
       channel.sendToQueue(queue, Buffer.from('x'), {}, (error) => error || confirming.push(queue))
     }
-    await fillQueue(mq2, '/', healthyQueue, 2000)
+    await fillQueueByExchange(mq2, '/', healthyQueue, 2000)
     return confirming
   }
 
@@ -54,7 +54,7 @@ describe('check_upgrade for three nodes, from 3.13.7 to 4.3', {timeout: 400_000}
       await upgrade.addUser(vhost, vhost)
       for (const queue of queues) {
         await upgrade.request('PUT', `/queues/${vhost}/${queue}`, {durable: true})
-        await fillQueue(mq1, vhost, queue, ids.length)
+        await fillQueueByExchange(mq1, vhost, queue, ids.length)
       }
       await upgrade.request('PUT', `/policies/${vhost}/ha`, {
         pattern: '.*',

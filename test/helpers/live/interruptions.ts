@@ -6,7 +6,7 @@ import {expect, onTestFinished} from 'vitest'
 import type {Broker, CommandOutcome} from '../broker/index.js'
 import {InterceptingProxy} from '../intercepting_proxy.js'
 import {recordRun} from './last_run.js'
-import {fillQueue} from './queue_messages.js'
+import {fillQueueByExchange} from './queue_messages.js'
 import {createVhost, sendRequest} from './requests.js'
 import {waitForConsumers} from './statistics.js'
 import {asRmqctl, spawnRmqctl} from './tools.js'
@@ -23,7 +23,7 @@ export async function createConsumedQueue(node: Broker, vhost: string): Promise<
   await createVhost(node, vhost, ['guest', vhost])
   await sendRequest(node, 'PUT', `/queues/${vhost}/orders`, {durable: true})
   await sendRequest(node, 'POST', `/bindings/${vhost}/e/amq.topic/q/orders`, {routing_key: 'paid'})
-  await fillQueue(node, vhost, 'orders', ids.length)
+  await fillQueueByExchange(node, vhost, 'orders', ids.length)
   await startConsumer(node, vhost, vhost, 's3cret')
 }
 

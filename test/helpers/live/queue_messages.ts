@@ -1,5 +1,6 @@
+import {randomUUID} from 'node:crypto'
 import {setTimeout as sleep} from 'node:timers/promises'
-import amqp, {type Channel, type ConsumeMessage, type GetMessage, type Options} from 'amqplib'
+import amqp, {type Channel, type ConfirmChannel, type ConsumeMessage, type GetMessage, type Options} from 'amqplib'
 
 import type {Broker} from '../broker/index.js'
 
@@ -25,13 +26,33 @@ export async function fillQueue(
   properties: Options.Publish = {},
 ): Promise<void> {
   const connection = await connect(broker, vhost)
+  await publishNumbers(await connection.createConfirmChannel(), '', queue, count, properties)
+  await connection.close()
+}
+
+/** Like `fillQueue`, through a temporary exchange. A replacement waits for the default exchange to rest after its use. */
+export const fillQueueByExchange: typeof fillQueue = async (broker, vhost, queue, count, properties = {}) => {
+  const connection = await connect(broker, vhost)
   const channel = await connection.createConfirmChannel()
+  const {exchange} = await channel.assertExchange(`fill-${randomUUID()}`, 'fanout')
+  await channel.bindQueue(queue, exchange, '')
+  await publishNumbers(channel, exchange, queue, count, properties)
+  await channel.deleteExchange(exchange)
+  await connection.close()
+}
+
+async function publishNumbers(
+  channel: ConfirmChannel,
+  exchange: string,
+  routingKey: string,
+  count: number,
+  properties: Options.Publish,
+): Promise<void> {
   for (let index = 0; index < count; index++) {
-    channel.sendToQueue(queue, Buffer.from(`${index}`), {persistent: true, ...properties})
+    channel.publish(exchange, routingKey, Buffer.from(`${index}`), {persistent: true, ...properties})
     if (index % 1000 === 999) await channel.waitForConfirms()
   }
   await channel.waitForConfirms()
-  await connection.close()
 }
 
 /** Rejects `count` messages of a queue without requeueing, so that they are dead-lettered. */

@@ -17,6 +17,8 @@ export interface WorkloadOptions {
   user?: {username: string; password: string}
   /** The time between two messages. Default: 50. */
   intervalMs?: number
+  /** Whether the publisher opens a connection for each message, so that the statistics do not list it. */
+  connectsPerMessage?: boolean
 }
 
 export interface WorkloadReport {
@@ -73,7 +75,10 @@ export class Workload {
   /** Starts the publisher, and resolves at its first confirm. */
   async startPublisher(): Promise<void> {
     const confirmCount = this.#confirmTimes.length
-    this.#publisher = new Client(this.options, (channel, signal) => this.#publishSteadily(channel, signal))
+    const {connectsPerMessage, intervalMs = 50} = this.options
+    this.#publisher = connectsPerMessage
+      ? new Client(this.options, (channel) => this.#publishOnce(channel), intervalMs)
+      : new Client(this.options, (channel, signal) => this.#publishSteadily(channel, signal))
     await this.#publisher.waitUntil(() => this.#confirmTimes.length > confirmCount)
   }
 
@@ -147,6 +152,10 @@ export class Workload {
     })
   }
 
+  async #publishOnce(channel: ConfirmChannel): Promise<void> {
+    if (await withTimeout(this.#publish(channel))) this.#confirmTimes.push(performance.now())
+  }
+
   async #publishSteadily(channel: ConfirmChannel, signal: AbortSignal): Promise<void> {
     const {intervalMs = 50} = this.options
     let dueTime = performance.now()
@@ -202,6 +211,7 @@ class Client {
   constructor(
     private readonly options: WorkloadOptions,
     private readonly work: (channel: ConfirmChannel, signal: AbortSignal) => Promise<void>,
+    private readonly delayMs = reconnectDelayMs,
   ) {
     this.#running = this.#run()
   }
@@ -226,7 +236,7 @@ class Client {
       await this.#connectAndWork(this.#buildUrl(attempt)).catch((error) => {
         this.#lastError = error
       })
-      await sleep(reconnectDelayMs)
+      await sleep(this.delayMs)
     }
   }
 

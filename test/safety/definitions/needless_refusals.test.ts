@@ -5,7 +5,7 @@ import {startNode} from '../../helpers/live/dedicated_brokers.js'
 import {ids, listJournalNames, runUntil} from '../../helpers/live/interruptions.js'
 import {it} from '../../helpers/live/isolated_vhost.js'
 import {clusterPollOptions} from '../../helpers/live/nodes.js'
-import {drainQueue, fillQueue, rejectAll} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueueByExchange, rejectAll} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {waitForMessages} from '../../helpers/live/statistics.js'
@@ -16,7 +16,7 @@ describe.concurrent('without --allow-data-loss', {timeout: 180_000}, () => {
     const {vhost, rmqctl, declare} = isolatedVhost
     await rmqctl('set_operator_policy', '--apply-to', 'queues', 'cleanup', '.*', '{"expires":2419200000}')
     await Promise.all([declare('from'), declare('to')])
-    await fillQueue(broker, vhost, 'from', ids.length)
+    await fillQueueByExchange(broker, vhost, 'from', ids.length)
     expect(await rmqctl('move_messages', 'from', 'to')).toMatchObject({exitCode: 0})
     const dryRun = () => rmqctl('convert_queues', '--dry-run')
     await vi.waitFor(async () => expect((await dryRun()).stdout).not.toContain('clients of'), clusterPollOptions)
@@ -31,9 +31,9 @@ describe.concurrent('without --allow-data-loss', {timeout: 180_000}, () => {
     await rmqctl('set_policy', 'p', '^delay$', '{"message-ttl":100,"dead-letter-exchange":"amq.fanout"}')
     await Promise.all([declare('from'), declare('delay'), declare('jobs', '--type', 'quorum')])
     await rmqctl('declare_binding', 'amq.fanout', 'jobs')
-    await fillQueue(broker, vhost, 'from', ids.length)
+    await fillQueueByExchange(broker, vhost, 'from', ids.length)
     expect(await rmqctl('move_messages', 'from', 'delay')).toMatchObject({exitCode: 0})
-    await fillQueue(broker, vhost, 'from', 11)
+    await fillQueueByExchange(broker, vhost, 'from', 11)
     expect(await rmqctl('move_messages', 'from', 'delay')).toMatchObject({
       exitCode: 2,
       stderr: expect.stringContaining("may overflow 'jobs'"),
@@ -46,8 +46,8 @@ describe.concurrent('without --allow-data-loss', {timeout: 180_000}, () => {
     await rmqctl('set_policy', 'p', '^jobs$', '{"dead-letter-exchange":"","dead-letter-routing-key":"dead"}')
     await rmqctl('set_policy', 'q', '^full$', '{"max-length":2,"overflow":"reject-publish","dead-letter-exchange":"x"}')
     await Promise.all([declare('dead'), declare('jobs'), declare('full')])
-    await fillQueue(broker, vhost, 'full', 2)
-    await fillQueue(broker, vhost, 'jobs', ids.length)
+    await fillQueueByExchange(broker, vhost, 'full', 2)
+    await fillQueueByExchange(broker, vhost, 'jobs', ids.length)
     await rejectAll(broker, vhost, 'jobs', ids.length)
     await waitForMessages(broker, vhost, 'dead', ids.length)
     expect(await rmqctl('requeue_messages', 'dead')).toMatchObject({exitCode: 0})
@@ -58,7 +58,7 @@ describe.concurrent('without --allow-data-loss', {timeout: 180_000}, () => {
     const {vhost, rmqctl, declare} = isolatedVhost
     await rmqctl('set_policy', 'p', '^jobs$', '{"dead-letter-exchange":"","dead-letter-routing-key":"dead"}')
     await Promise.all([declare('dead'), declare('jobs')])
-    await fillQueue(broker, vhost, 'jobs', ids.length)
+    await fillQueueByExchange(broker, vhost, 'jobs', ids.length)
     expect(await rmqctl('update_policy', 'p', 'max-length=10')).toMatchObject({exitCode: 0})
     await waitForMessages(broker, vhost, 'dead', ids.length - 10)
     expect([...(await drainQueue(broker, vhost, 'dead')), ...(await drainQueue(broker, vhost, 'jobs'))]).toEqual(ids)
@@ -68,7 +68,7 @@ describe.concurrent('without --allow-data-loss', {timeout: 180_000}, () => {
     const {vhost, rmqctl, declare} = isolatedVhost
     await rmqctl('set_policy', 'p', '^jobs$', '{"max-length":5000}')
     await declare('jobs', '--type', 'quorum')
-    await fillQueue(broker, vhost, 'jobs', ids.length)
+    await fillQueueByExchange(broker, vhost, 'jobs', ids.length)
     expect(await rmqctl('update_policy', 'p', 'max-length=99')).toMatchObject({exitCode: 2})
     expect(await rmqctl('update_policy', 'p', 'max-length=101', 'max-length-bytes=9000')).toMatchObject({exitCode: 0})
     expect(await drainQueue(broker, vhost, 'jobs')).toEqual(ids)
@@ -86,7 +86,7 @@ it('converts only an empty, unbound queue without the shovel plugin', {timeout: 
   await expect.poll(() => convert('bound', '--dry-run')).toMatchObject({exitCode: 69})
   expect(await convert('empty')).toMatchObject({exitCode: 0})
 
-  const fill = () => fillQueue(node, 'app', 'late', ids.length)
+  const fill = () => fillQueueByExchange(node, 'app', 'late', ids.length)
   const {output} = await runUntil(
     node,
     ['convert_queues', '-p', 'app', 'late'],

@@ -4,7 +4,7 @@ import {temporaryObjectName} from '../../../src/operations/replace/item.js'
 import {callApi} from '../../helpers/broker/api.js'
 import {applySuggestion} from '../../helpers/live/doctor.js'
 import {makeLeaderless} from '../../helpers/live/leaderless_queue.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.js'
@@ -66,7 +66,7 @@ describe('an exchange whose deletion was interrupted', () => {
 
   it('does not stop convert_queues, if it is one of its temporary exchanges', async () => {
     await send('PUT', '/queues/marked/jobs', {durable: true})
-    await fillQueue(broker, 'marked', 'jobs', 2)
+    await fillQueueByExchange(broker, 'marked', 'jobs', 2)
     for (const direction of ['out', 'back'])
       await mark(`${temporaryObjectName({kind: 'queue', name: 'jobs'})}-${direction}`)
     await expect.poll(() => send('GET', '/vhosts/marked/channels'), {timeout: 30_000}).toEqual([])

@@ -7,7 +7,7 @@ import {callApi} from '../../helpers/broker/api.js'
 
 import type {StartedBroker} from '../../helpers/broker/index.js'
 import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
 
@@ -81,7 +81,7 @@ describe.concurrent('a converted queue', {timeout: 180_000}, () => {
     await isolatedVhost.setPolicy('big', '^big$', 1, classicOnly)
     for (const name of ['big', 'small']) await isolatedVhost.declare(name)
     expect(await isolatedVhost.convert()).toMatchObject({exitCode: 0})
-    for (const name of ['big', 'small']) await fillQueue(broker, isolatedVhost.vhost, name, 20)
+    for (const name of ['big', 'small']) await fillQueueByExchange(broker, isolatedVhost.vhost, name, 20)
     expect(await drainQueue(broker, isolatedVhost.vhost, 'big')).toHaveLength(20)
     expect(await drainQueue(broker, isolatedVhost.vhost, 'small')).toEqual(['15', '16', '17', '18', '19'])
   })
@@ -93,7 +93,7 @@ describe.concurrent('a converted queue', {timeout: 180_000}, () => {
     await isolatedVhost.setPolicy('all', '.*', 0, {'max-length': 5})
     await isolatedVhost.setPolicy('big', '^big$', 1, classicOnly)
     await isolatedVhost.declare('big')
-    await fillQueue(broker, isolatedVhost.vhost, 'big', 20)
+    await fillQueueByExchange(broker, isolatedVhost.vhost, 'big', 20)
     expect(await isolatedVhost.convert()).toMatchObject({exitCode: 0})
     expect(await drainQueue(broker, isolatedVhost.vhost, 'big')).toHaveLength(20)
   })
@@ -112,7 +112,7 @@ describe.concurrent('a converted queue', {timeout: 180_000}, () => {
 
   it('keeps a message that is requeued more than 20 times', async ({isolatedVhost, expect}) => {
     await isolatedVhost.declare('jobs')
-    await fillQueue(broker, isolatedVhost.vhost, 'jobs', 1)
+    await fillQueueByExchange(broker, isolatedVhost.vhost, 'jobs', 1)
     expect(await isolatedVhost.convert()).toMatchObject({exitCode: 0})
     const channel = await isolatedVhost.connect()
     let deliveryCount = 0
@@ -144,7 +144,7 @@ describe.concurrent('the plan of a conversion', {timeout: 180_000}, () => {
       await sendRequest(broker, 'POST', `/bindings/${isolatedVhost.vhost}/e/shards/q/${name}`, {routing_key: '1'})
     }
     await isolatedVhost.declare('delay', {'x-message-ttl': 600_000, 'x-dead-letter-exchange': 'shards'})
-    await fillQueue(broker, isolatedVhost.vhost, 'delay', 1)
+    await fillQueueByExchange(broker, isolatedVhost.vhost, 'delay', 1)
     const {stdout} = await isolatedVhost.convert('--dry-run', 'a', 'delay')
     expect(stdout).toMatch(/exchange "shards" will map routing keys to different queues.*\n +queue a\n/)
     expect(stdout).toMatch(/the TTL of moved messages is reset.*\n +queue delay\n/)

@@ -4,7 +4,7 @@ import {afterAll, describe, expect, inject, it, onTestFinished} from 'vitest'
 import {callApi} from '../../helpers/broker/api.js'
 import {runUntil} from '../../helpers/live/interruptions.js'
 import {PythonWorker, pythonLibraries} from '../../helpers/live/python_worker.js'
-import {drainQueue, fillQueue, rejectAll} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueueByExchange, rejectAll} from '../../helpers/live/queue_messages.js'
 import {RandomKiller} from '../../helpers/live/random_kills.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
@@ -58,7 +58,7 @@ async function build(vhost: string) {
     await send('PUT', `/queues/${v}/${e(name)}`, {durable: true, ...extra})
     await send('POST', `/bindings/${v}/e/events/q/${e(name)}`, {routing_key: `${name}.#`})
   }
-  for (const {name, kind} of names) if (kind !== 'quorum') await fillQueue(broker, vhost, name, count)
+  for (const {name, kind} of names) if (kind !== 'quorum') await fillQueueByExchange(broker, vhost, name, count)
   return names
 }
 
@@ -131,7 +131,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
     const definition = {'dead-letter-exchange': '', 'dead-letter-routing-key': 'failed'}
     await send('PUT', '/policies/typed/letters', {pattern: '^jobs$', 'apply-to': 'classic_queues', definition})
     expect(await convert('typed', 'jobs')).toMatchObject({exitCode: 0})
-    await fillQueue(broker, 'typed', 'jobs', 1)
+    await fillQueueByExchange(broker, 'typed', 'jobs', 1)
     await rejectAll(broker, 'typed', 'jobs', 1)
     await expect.poll(() => drainQueue(broker, 'typed', 'failed'), {interval: 500}).toEqual(['0'])
   })
@@ -154,7 +154,8 @@ describe('convert_queues', {timeout: 600_000}, () => {
       await worker.start()
       await waitForConsumers(broker, vhost, ['jobs'])
       await waitForDefaultExchangePublisher(broker, vhost)
-      const options = isOld ? ['--ignore-clients'] : []
+      // The worker's queue is rarely empty, and the API does not show that its messages have no TTL.
+      const options = ['--allow-data-loss', ...(isOld ? ['--ignore-clients'] : [])]
       const refused = await convert(vhost, ...options)
       expect(refused).toMatchObject({exitCode: 2, stderr: expect.stringContaining('--disconnect')})
       if (trigger)
@@ -177,7 +178,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
   it('returns when list_queues shows the restored messages', async () => {
     await createVhost(broker, 'counted')
     await send('PUT', '/queues/counted/jobs', {durable: true})
-    await fillQueue(broker, 'counted', 'jobs', 3)
+    await fillQueueByExchange(broker, 'counted', 'jobs', 3)
     expect(await convert('counted')).toMatchObject({exitCode: 0})
     const listed = await runRmqctlInNewProcess(broker, ['list_queues', '-s', '-p', 'counted'], asRmqctl)
     expect(listed.stdout).toBe('jobs\t3\n')

@@ -15,7 +15,7 @@ import {
 } from '../../helpers/live/interruptions.js'
 import {findPid, restartShovelPlugins, runCtl} from '../../helpers/live/nodes.js'
 import {createTokenIssuer} from '../../helpers/live/oauth.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
 import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.js'
 
@@ -36,7 +36,7 @@ const exportDefinitions = (node = broker) => sendRequest(node, 'GET', '/definiti
 async function createOrders(vhost: string): Promise<void> {
   await createVhost(broker, vhost)
   for (const name of ['orders', 'spare']) await sendRequest(broker, 'PUT', `/queues/${vhost}/${name}`, {durable: true})
-  await fillQueue(broker, vhost, 'orders', ids.length)
+  await fillQueueByExchange(broker, vhost, 'orders', ids.length)
 }
 
 /** Expects a command to be refused for a reason, also in a dry run, and to change nothing. */

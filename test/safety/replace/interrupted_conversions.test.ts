@@ -8,7 +8,7 @@ import {consumeConcurrently} from '../../../src/lib/parallel.js'
 import {callApi} from '../../helpers/broker/api.js'
 import {applySuggestion} from '../../helpers/live/doctor.js'
 import {FaultProxy, isLeaseRenewal, isWriteRequest} from '../../helpers/live/fault_proxy.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
@@ -49,7 +49,7 @@ async function build(queueArguments = {}) {
   await createVhost(broker, 'shop')
   await send('PUT', '/queues/shop/jobs', {durable: true, arguments: queueArguments})
   await send('POST', '/bindings/shop/e/amq.topic/q/jobs', {routing_key: 'job.#'})
-  await fillQueue(broker, 'shop', 'jobs', numbers.length)
+  await fillQueueByExchange(broker, 'shop', 'jobs', numbers.length)
   await waitForNoClients()
   return readState()
 }
@@ -105,7 +105,7 @@ async function convertGroup(vhost: string, isTarget: (write: string) => boolean)
   for (const name of names) await send('PUT', `/queues/${vhost}/${name}`, {durable: true})
   for (const name of ['idle', 'jobs'])
     await send('POST', `/bindings/${vhost}/e/amq.topic/q/${name}`, {routing_key: 'job.#'})
-  await fillQueue(broker, vhost, 'jobs', numbers.length)
+  await fillQueueByExchange(broker, vhost, 'jobs', numbers.length)
   await waitForNoClients(vhost)
   const before = await readState(vhost)
   const [wire, toName] = [new FaultProxy(), createWriteNamer(vhost)]

@@ -15,7 +15,7 @@ import type {Broker, Cluster} from '../../helpers/broker/index.js'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
 import {readConfirmation} from '../../helpers/live/interruptions.js'
 import {findPid} from '../../helpers/live/nodes.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.js'
 import {RandomKiller} from '../../helpers/live/random_kills.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
 import {waitForConsumers} from '../../helpers/live/statistics.js'
@@ -83,7 +83,7 @@ async function build(vhost: string) {
   const definition = (length: number) => ({'apply-to': 'queues', definition: {'max-length': length}})
   await send('PUT', `/policies/${v}/own`, {pattern: `^(${names.join('|')})$`, priority: 5, ...definition(100_000)})
   await send('PUT', `/policies/${v}/others`, {pattern: '.*', priority: 1, ...definition(1)})
-  for (const name of full) await fillQueue(broker, vhost, name, count)
+  for (const name of full) await fillQueueByExchange(broker, vhost, name, count)
   await send('PUT', `/parameters/shovel/${v}/incoming`, defineShovel(vhost))
 }
 
@@ -230,7 +230,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     await expect.poll(isCounted, {timeout: 20_000}).toBe(1)
     await connection.close()
     for (const [name, risk] of [
-      ['busy', 'has had publishers (its statistics have publish_in), and may lose the messages'],
+      ['busy', 'has had publishers in the last ten minutes, and may lose the messages'],
       ['matched', "cannot be restored: the argument 'any' is null"],
     ]) {
       const file = join(directory, 'risky.json')
@@ -281,7 +281,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     }
     const young = ['young', 'full']
     for (const name of young) await send('PUT', `/queues/halves/${name}`, JSON.parse(body))
-    await fillQueue(broker, 'halves', 'full', 3)
+    await fillQueueByExchange(broker, 'halves', 'full', 3)
     const client = HttpClient.connect(createSettings(broker.url, {password: broker.password}))
     await consumeConcurrently([...young, ...halves], (queue) =>
       removeOrphanedQueue(client, 'halves', {action: 'create', queue}),
@@ -404,7 +404,7 @@ describe('convert_queues', {timeout: 120_000}, () => {
     await send('PUT', '/user-limits/worker/max-connections', {value: 7})
     await createVhost(broker, 'short', ['guest', 'worker'])
     await send('PUT', '/queues/short/jobs', {durable: true, arguments: {}})
-    await fillQueue(broker, 'short', 'jobs', 20_000)
+    await fillQueueByExchange(broker, 'short', 'jobs', 20_000)
     const client = new Worker(broker.amqpPort, 'short')
     await client.start()
     await waitForConsumers(broker, 'short', ['jobs'])
@@ -430,7 +430,7 @@ describe('move_messages', {timeout: 120_000}, () => {
     const v = e(vhost)
     await createVhost(broker, vhost)
     for (const name of ['steady', 'leaving']) await send('PUT', `/queues/${v}/${name}`, {durable: true, arguments: {}})
-    await fillQueue(broker, vhost, 'steady', 20_000)
+    await fillQueueByExchange(broker, vhost, 'steady', 20_000)
     const consuming = await amqp.connect(`${broker.amqpUrl}/${v}`)
     const arrived: string[] = []
     await (await consuming.createChannel()).consume('leaving', (message) => arrived.push(`${message?.content}`), {

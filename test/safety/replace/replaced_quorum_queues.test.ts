@@ -5,7 +5,7 @@ import type {Broker} from '../../helpers/broker/index.js'
 import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
 import {startNode} from '../../helpers/live/dedicated_brokers.js'
 import {ids, runUntil, startConsumer} from '../../helpers/live/interruptions.js'
-import {drainQueue, fillQueue, requeueHead} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueueByExchange, requeueHead} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
 
@@ -27,7 +27,7 @@ async function createQueue(vhost: string, args = {}): Promise<string[]> {
     durable: true,
     arguments: {'x-queue-type': 'quorum', ...args},
   })
-  await fillQueue(broker, vhost, 'orders', ids.length)
+  await fillQueueByExchange(broker, vhost, 'orders', ids.length)
   await requeueHead(broker, vhost, 'orders', ids.length, 1)
   await startConsumer(broker, vhost, vhost, 's3cret')
   const queues = [{vhost, name: 'orders', type: 'quorum', arguments: {...args, 'x-note': 'new'}}]

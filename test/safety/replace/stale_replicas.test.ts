@@ -5,7 +5,7 @@ import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
 import {ids, runUntil} from '../../helpers/live/interruptions.js'
 import {clusterPollOptions, runCtl, takeDown} from '../../helpers/live/nodes.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
 
@@ -22,7 +22,7 @@ async function createQueue(vhost: string, groupSize: number): Promise<string[]> 
   const args = {'x-queue-type': 'quorum', 'x-quorum-initial-group-size': groupSize}
   await createVhost(first, vhost)
   await sendRequest(first, 'PUT', `/queues/${vhost}/orders`, {durable: true, arguments: args})
-  await fillQueue(first, vhost, 'orders', ids.length)
+  await fillQueueByExchange(first, vhost, 'orders', ids.length)
   await expect.poll(() => sendRequest(first, 'GET', `/vhosts/${vhost}/channels`), clusterPollOptions).toEqual([])
   const queues = [{vhost, name: 'orders', arguments: {...args, 'x-note': 'new'}}]
   return ['apply', '--replace', writeDefinitionsFile(JSON.stringify({queues}))]

@@ -13,7 +13,7 @@ import {
   readConfirmation,
   runUntil,
 } from '../../helpers/live/interruptions.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.js'
 import {createUnreadableValue, createVhost, sendRequest} from '../../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
 import {isVersionAtLeast} from '../../helpers/live/version.js'
@@ -49,7 +49,7 @@ async function createOrders(vhost: string): Promise<void> {
   await createVhost(broker, vhost)
   await sendRequest(broker, 'PUT', `/queues/${vhost}/orders`, {durable: true})
   await sendRequest(broker, 'POST', `/bindings/${vhost}/e/amq.topic/q/orders`, {routing_key: 'paid'})
-  await fillQueue(broker, vhost, 'orders', ids.length)
+  await fillQueueByExchange(broker, vhost, 'orders', ids.length)
   await expect.poll(() => sendRequest(broker, 'GET', `/vhosts/${vhost}/channels`)).toEqual([])
 }
 
@@ -199,7 +199,7 @@ describe('the journal of an interrupted run', () => {
 
   it('lets a tenant resume its own run', async () => {
     const definitions = file({queues: [{vhost: 'team', name: 'orders', type: 'quorum'}]})
-    await fillQueue(broker, 'team', 'orders', ids.length)
+    await fillQueueByExchange(broker, 'team', 'orders', ids.length)
     const args = [
       'apply',
       definitions,

@@ -1,9 +1,11 @@
+import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {groupValues} from '../../../lib/collections.js'
 import {ToolError} from '../../../lib/errors.js'
 import {type JsonObject, omitFields} from '../../../lib/json.js'
 import {replaceAll} from '../../replace/index.js'
 import type {ReplacementItem, ResourceDefinition} from '../../replace/item.js'
+import {fetchDepth} from '../../state/counts.js'
 import {queue, vhost} from '../kinds/index.js'
 import {toDefinition} from '../kinds/kind.js'
 import {type Change, movesMessages, vhostNameOf} from '../plan/plan.js'
@@ -56,6 +58,7 @@ async function replaceInVhost(execution: Execution, changes: Change[], checkedAt
         const {error} = outcomes.get(change)
         if (error !== undefined) throw new ToolError(error, 'differs')
       },
+      checkQueue: (item) => assertSourcesEmpty(client, item, changesByItem.get(item) as Change),
       onItemProgress(item, share) {
         const change = changesByItem.get(item) as Change
         outcomes.inFlight.add(change)
@@ -79,6 +82,17 @@ async function replaceInVhost(execution: Execution, changes: Change[], checkedAt
   } finally {
     for (const change of changes) outcomes.inFlight.delete(change)
   }
+}
+
+/** A queue that dead-letters to the replaced one may have got messages just before its workers were blocked. */
+async function assertSourcesEmpty(client: HttpClient, item: ReplacementItem, {effects}: Change): Promise<void> {
+  if (item.allowsLoss) return
+  for (const name of effects.blockedSources?.keys() ?? [])
+    if ((await fetchDepth(client, {vhost: item.vhost, name})).messages > 0)
+      throw new ToolError(
+        `'${item.name}' was not replaced, because '${name}' now has messages that it may dead-letter meanwhile: empty it and stop its clients, or accept the risk with --allow-data-loss.`,
+        'differs',
+      )
 }
 
 /** Converts a planned replacement for `replaceAll`. A queue keeps its type if the file specifies none. */

@@ -3,8 +3,10 @@ import {isTiedToClient} from '../../../client/api/queues/request.js'
 import * as session from '../../../client/api/session/index.js'
 import {hasRates} from '../../../client/api/statistics.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {clock} from '../../../lib/clock.js'
 import {groupBy} from '../../../lib/collections.js'
 import {ignoreStatus} from '../../../lib/errors.js'
+import {mapConcurrently} from '../../../lib/parallel.js'
 import {withDefaultType} from '../../../model/behaviour/clients.js'
 import {predictBehaviour} from '../../../model/behaviour/compare.js'
 import {countOf} from '../../../model/queue_counts.js'
@@ -12,21 +14,31 @@ import type {QueueRecord, VhostState} from '../../../model/vhost_state.js'
 import {listBlockedUsers} from '../../replace/block_clients.js'
 import {describePublishers} from '../../replace/exchange.js'
 import {listJournals} from '../../replace/journal.js'
+import {listShovels, mustStop} from '../../replace/shovels.js'
 import {type ClientFacts, fetchClientFacts} from '../../state/activity.js'
-import {listDefaultExchangePublishers, listPublishers} from '../../state/clients.js'
+import {findOwnerConnection, listConnections, listPublishers} from '../../state/clients.js'
+import {
+  findPublishers,
+  hasPublishesAfter,
+  type Publishers,
+  remainingPublishers,
+  unknownPublishers,
+} from '../../state/publishers.js'
 import {exchange} from '../kinds/index.js'
 import {quote} from '../load/naming.js'
 import {toResourceRef} from './live_state.js'
 import {type Change, changesDefaultType, type Effects, replacesQueue} from './plan.js'
-import {listDirectRoutes} from './replacement_risks.js'
+import {listDirectRoutes, toRiskObject} from './replacement_risks.js'
 
 interface QueueUsers {
   /** The users whose clients may use the replaced queue, also by dead-lettering through the default exchange. */
   users: string[]
   /** The users whose clients consume from the queue or may poll it. */
   receivers: string[]
-  /** The queue of an MQTT or STOMP subscription that ends if `users` are disconnected. */
+  /** An MQTT or STOMP subscription, or a temporary queue with messages, that ends if `users` are disconnected. */
   subscription?: string | undefined
+  /** Why publishers to the default exchange may remain although `users` are blocked, as a clause. */
+  publisherRisk?: string | undefined
 }
 
 export const noQueueUsers: QueueUsers = {users: [], receivers: []}
@@ -40,14 +52,19 @@ export async function fetchClientEffects(
   before: VhostState,
   after: VhostState,
   changes: readonly Change[],
-  loaded: ClientFacts | undefined,
+  {loaded, acceptsAllRisks}: {loaded: ClientFacts | undefined; acceptsAllRisks: boolean},
 ) {
+  const {vhost} = before.facts
   const [{activities, declarations: current}, directPublishers, absentUsers] = await Promise.all([
     loaded ?? fetchClientFacts(client, before),
-    listDefaultExchangePublishers(client, before.facts.vhost),
-    listUsersBlockedByOtherRuns(client, before.facts.vhost),
+    findPublishers(client, {vhost, name: ''}),
+    listUsersBlockedByOtherRuns(client, vhost),
   ])
-  const otherUsers = [...directPublishers, ...absentUsers].map(({user}) => user)
+  const otherUsers = [...listUsers(directPublishers), ...absentUsers.map(({user}) => user)]
+  const replacements = changes.filter(replacesQueue)
+  const publisherRisk = acceptsAllRisks
+    ? undefined
+    : await describeRemainingPublishers(client, vhost, directPublishers, replacements)
   const plannedType = changes.find(changesDefaultType)?.item.default_queue_type?.toString()
   const declarations = withDefaultType(current, plannedType ?? current.defaultType.before)
   const routesByTarget = groupBy(listDirectRoutes(before), ({retention}) => retention.deadLetterKey)
@@ -57,28 +74,70 @@ export async function fetchClientEffects(
       .map(({name}) => ({name, users: [], consumerCount: 0, ...activities.get(name)}))
       .filter(({consumerCount}) => consumerCount + absentUsers.length > 0)
   // A new message with its own TTL would expire in a source while its workers are blocked.
-  const boundNames = new Set(before.topology.bindings.map(({destination}) => destination))
-  const hasBoundSource = (change: Change) => listSourcesWithWorkers(change).some(({name}) => boundNames.has(name))
-  const publishers = changes.filter(replacesQueue).some(hasBoundSource)
-    ? await listPublishers(client, before.facts.vhost, await hasRates(client))
-    : []
-  const subscriptions = before.queues.filter(isTemporarySubscription).map(({name}) => name)
+  const bindingsByQueue = groupBy(before.topology.bindings, ({destination}) => destination)
+  const listSourceBindings = (change: Change) =>
+    listSourcesWithWorkers(change).flatMap(({name}) => bindingsByQueue.get(name) ?? [])
+  const sourceExchanges = new Set(replacements.flatMap(listSourceBindings).map(({source}) => source))
+  const sourcePublishers = await listIndirectPublishers(client, vhost, sourceExchanges)
+  const mayBlock = otherUsers.length > 0 || [...activities.values()].some(({users}) => users.length > 0)
+  const subscriptions = mayBlock ? await fetchSubscriptionUsers(client, before, activities) : []
   return (change: Change): Effects & {queueUsers: QueueUsers} => {
     const name = String(change.item.name)
     const activity = activities.get(name)
     const sources = listSourcesWithWorkers(change)
     const sourceUsers = [
       ...sources.flatMap(({users}) => users),
-      ...(hasBoundSource(change) ? publishers.map(({user}) => user) : []),
+      ...(listSourceBindings(change).length > 0 ? sourcePublishers : []),
     ]
     const users = [...new Set([...(activity?.users ?? []), ...sourceUsers, ...otherUsers])]
-    const subscription = subscriptions.find((each) => activities.get(each)?.users.some((user) => users.includes(user)))
+    const subscription = subscriptions.find((each) => each.users.some((user) => users.includes(user)))?.name
     return {
-      queueUsers: {users, receivers: activity?.users ?? [], subscription},
+      queueUsers: {users, receivers: activity?.users ?? [], subscription, publisherRisk},
       blockedSources: new Map(sources.map((source) => [source.name, source.consumerCount])),
       ...(activity && predictBehaviour(before.queueState(name), after.queueState(name), activity, declarations)),
     }
   }
+}
+
+const listUsers = ({permitted, connected}: Publishers): string[] =>
+  permitted === 'unknown' ? connected : [...permitted, ...connected]
+
+/** If the replacement stops no publisher, planning can already tell whether one remains. Otherwise the replacement does. */
+async function describeRemainingPublishers(
+  client: HttpClient,
+  vhost: string,
+  publishers: Publishers,
+  replacements: readonly Change[],
+): Promise<string | undefined> {
+  if (publishers.permitted === 'unknown') return unknownPublishers
+  if (!publishers.isActive || listUsers(publishers).length > 0) return undefined
+  const items = replacements.map(toRiskObject)
+  const shovels = (await listShovels(client, items).catch(ignoreStatus(401, 403))) ?? []
+  if (shovels.some((shovel) => items.some((item) => mustStop(shovel, item)))) return undefined
+  return (await hasPublishesAfter(client, {vhost, name: ''}, clock.now())) ? remainingPublishers : undefined
+}
+
+/** An exchange does not count the messages that another exchange routes to it, so every connected publisher is listed. */
+async function listIndirectPublishers(client: HttpClient, vhost: string, exchanges: Set<string>): Promise<string[]> {
+  if (exchanges.size === 0) return []
+  const connected = await listPublishers(client, vhost, await hasRates(client))
+  const counted = await mapConcurrently(exchanges, (name) => findPublishers(client, {vhost, name}))
+  return [...connected.map(({user}) => user), ...counted.flatMap(listUsers)]
+}
+
+/** An exclusive queue need not have a consumer, and that of an MQTT subscription with QoS 0 has none from 3.12 on. */
+async function fetchSubscriptionUsers(client: HttpClient, state: VhostState, activities: ClientFacts['activities']) {
+  const {vhost} = state.facts
+  const subscriptions = await mapConcurrently(
+    state.queues.filter(isTemporarySubscription),
+    async ({name, exclusive}) => {
+      const users = activities.get(name)?.users ?? []
+      return {name, users, owner: exclusive && users.length === 0 && (await findOwnerConnection(client, {vhost, name}))}
+    },
+  )
+  const connections = subscriptions.some(({owner}) => owner) ? await listConnections(client, vhost) : []
+  const usersByConnection = new Map<unknown, string[]>(connections.map(({name, user}) => [name, [user]]))
+  return subscriptions.map(({name, users, owner}) => ({name, users: usersByConnection.get(owner) ?? users}))
 }
 
 /** Nearly every AMQP application has a temporary queue, as for replies, so one of those counts only with messages. */
@@ -97,7 +156,7 @@ async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): P
 export async function describeClientLosses(
   client: HttpClient,
   {kind, item}: Change,
-  {users, receivers, subscription}: QueueUsers,
+  {users, receivers, subscription, publisherRisk}: QueueUsers,
 ) {
   if (kind === exchange) return describePublishers(client, toResourceRef(item))
   const caller = await session.whoami(client)
@@ -107,9 +166,9 @@ export async function describeClientLosses(
     return `may lose what clients of ${caller.name} send through the default exchange, and they cannot be blocked, because you log in as ${caller.name} too: close their connections, or use another user`
   if (subscription !== undefined)
     return `has clients whose user also holds the temporary subscription ${quote(subscription)}, which loses its messages when that user is disconnected: stop the queue's clients first, or use another user for them`
-  return session.canMonitor(caller)
-    ? undefined
-    : `may have clients that lose messages, because ${caller.name} cannot list their connections: use a user with the monitoring tag`
+  if (!session.canMonitor(caller))
+    return `may have clients that lose messages, because ${caller.name} cannot list their connections: use a user with the monitoring tag`
+  return publisherRisk && `may lose messages, because ${publisherRisk}`
 }
 
 /** Returns the users whom a replacement must block, or no effect if the queue has no clients. */

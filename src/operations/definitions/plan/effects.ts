@@ -1,4 +1,5 @@
 import * as overview from '../../../client/api/overview.js'
+import * as permissions from '../../../client/api/permissions/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {treatsDownQueuesAsMissing} from '../../../client/api/queues/single.js'
 import {listWithUnknownBindings} from '../../../client/api/queues/unavailable.js'
@@ -8,7 +9,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {describeUnwritable} from '../../../client/table_values.js'
 import {clock} from '../../../lib/clock.js'
 import {countBy, groupBy} from '../../../lib/collections.js'
-import {ignoreError, StatisticsDisabled} from '../../../lib/errors.js'
+import {ignoreError, ignoreStatus, StatisticsDisabled} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {formatList} from '../../../lib/text.js'
 import {withDefaultType} from '../../../model/behaviour/clients.js'
@@ -19,11 +20,16 @@ import {describeOutage, isAvailable, sumOf} from '../../../model/queue_counts.js
 import {deadLettersExcess} from '../../../model/risks/changes.js'
 import {type Risk, toRisk} from '../../../model/risks/risk.js'
 import type {QueueRecord, VhostState} from '../../../model/vhost_state.js'
-import {listPermissionWarnings, planDeliveries} from '../../messages/lasting_exchange.js'
+import {
+  type Delivery,
+  describeDeniedConsumers,
+  listPermissionWarnings,
+  planDeliveries,
+} from '../../messages/lasting_exchange.js'
 import {isReplicated, nodeFailureDetail} from '../../messages/move/node_failures.js'
 import {listJournals} from '../../replace/journal.js'
 import {findStaleReplicaRisk, listDownNodes} from '../../replace/queues/members.js'
-import {type ClientFacts, fetchDeclarationRules} from '../../state/activity.js'
+import {type ClientFacts, fetchDeclarationRules, findCeleryQueues} from '../../state/activity.js'
 import type {IdlePeriods} from '../../state/idle_queues.js'
 import {loadWholeVhost} from '../../state/load.js'
 import {assumeChangeRisks, measureChangeRisks} from '../../state/risks.js'
@@ -115,7 +121,9 @@ async function analyseVhost(
   const findStateEffects = indexStateEffects(before, after)
   // Without statistics, the plan can be shown, and its preflight refuses the replacements.
   const findClientEffects = planned.some(replacesQueue)
-    ? await fetchClientEffects(client, before, after, planned, loaded.clients).catch(ignoreError(StatisticsDisabled))
+    ? await fetchClientEffects(client, before, after, planned, {loaded: loaded.clients, acceptsAllRisks}).catch(
+        ignoreError(StatisticsDisabled),
+      )
     : undefined
   const downNodes = planned.some(replacesQuorumQueue) ? await listDownNodes(client) : []
 
@@ -142,7 +150,7 @@ async function analyseVhost(
   const returns = await analyseReturns(client, before, changes)
   return {
     changes: returns.changes.map((change) => withDeletedContents(change, state)),
-    risks: [...risks, ...clientRisks],
+    risks: [...risks, ...clientRisks, ...returns.risks],
     notes: [...describeExcess(state, planned), ...returns.notes],
   }
 }
@@ -198,7 +206,7 @@ function withDeletedContents(change: Change, state: VhostState): Change {
  */
 async function analyseReturns(client: HttpClient, state: VhostState, changes: readonly Change[]) {
   const names = changes.filter(movesMessages).map(({item}) => String(item.name))
-  if (names.length === 0) return {changes, notes: []}
+  if (names.length === 0) return {changes, notes: [], risks: []}
   // An interrupted replacement may have moved the binding of a lasting exchange to its temporary queue.
   const bindings = state.topology.bindings.filter(({destination}) => !isTemporary(destination))
   const deliveries = planDeliveries({...state.topology, bindings}, names)
@@ -210,7 +218,29 @@ async function analyseReturns(client: HttpClient, state: VhostState, changes: re
   return {
     changes: changes.map(withExchange),
     notes: await listPermissionWarnings(client, state.facts.vhost, deliveries),
+    risks: await fetchRetryRisks(client, state, deliveries),
   }
+}
+
+/** Celery publishes a retry to the exchange that its task arrived from, and loses the task if it may not write there. */
+async function fetchRetryRisks(
+  client: HttpClient,
+  state: VhostState,
+  deliveries: readonly Delivery[],
+): Promise<Risk[]> {
+  const {vhost} = state.facts
+  const celeryQueues = findCeleryQueues(state)
+  const retried = deliveries.filter(({queue}) => celeryQueues.has(queue) && state.lastCount(queue) !== 0)
+  if (retried.length === 0) return []
+  const grants = (await permissions.listInVhost(client, vhost).catch(ignoreStatus(401, 403))) ?? []
+  return retried.flatMap((delivery) =>
+    describeDeniedConsumers(grants, [delivery]).map((denial) =>
+      toRisk(
+        {kind: 'queue', vhost, name: delivery.queue},
+        duringReplacement(`seems to hold Celery tasks, and ${denial}`),
+      ),
+    ),
+  )
 }
 
 async function withDefaultTypeEffects(client: HttpClient, changes: readonly Change[], loaded: LoadedVhost | undefined) {

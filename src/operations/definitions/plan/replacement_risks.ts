@@ -103,7 +103,7 @@ const mayDiscard = (states: readonly VhostState[], name: string): boolean =>
 
 /**
  * Whether a queue may dead-letter a message while the queue of `change` is missing. The API does not show whether messages
- * have their own TTL. That is assumed for a backlog without workers, as in a delay queue.
+ * have their own TTL. That is assumed for any backlog, because blocked workers leave it to expire.
  */
 function mayDeadLetterMeanwhile(
   before: VhostState,
@@ -113,8 +113,8 @@ function mayDeadLetterMeanwhile(
 ): boolean {
   const consumers = before.consumers(name)
   const blockedCount = effects.blockedSources?.get(name)
-  if (mayDiscard([before, after], name)) return true
-  if (consumers === 0 && before.lastCount(name) === 0) return false
+  if (mayDiscard([before, after], name) || before.lastCount(name) !== 0) return true
+  if (consumers === 0) return false
   if (blockedCount === undefined || consumers === 'unknown' || consumers > blockedCount) return true
   // A disconnection requeues messages, which can take them past a delivery limit.
   return retention.limit('delivery-limit') < raisedLimit

@@ -81,7 +81,9 @@ function toRecovery(run: UnfinishedRun, allChanges: readonly Change[]): Recovery
   if (changes.size > 0) needs.add('replace')
   if (blockedUsers.length > 0) needs.add('disconnect')
   if (journaledUsers.length > 0)
-    steps.unshift(`temporarily blocks clients of ${formatList(journaledUsers.map(quoteName))}`)
+    steps.unshift(
+      `temporarily blocks clients of ${formatList(journaledUsers.map(quoteName))} from connecting to any vhost`,
+    )
   const plannedType = changesByKey.get(itemKeyOf(vhost, {name: run.journal.vhost}))?.item.default_queue_type
   const defaultType = plannedType === run.journal.defaultType ? run.journal.defaultType : undefined
   return {run, changes, blockedUsers, defaultType, steps, risks, needs: [...needs]}

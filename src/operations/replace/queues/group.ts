@@ -54,6 +54,8 @@ export interface GroupContext {
   shovels: ShovelScheduler
   /** Once aborted, untouched queues are skipped, and moves stop waiting for an unresponsive broker. */
   signal: AbortSignal | undefined
+  /** Called once the clients are blocked, before a queue is drained. It can throw to keep the old queue. */
+  checkQueue?: ((item: ReplacementItem) => Promise<void>) | undefined
   /** Called after messages were moved back to a quorum queue, so that the caller can wait for its next tick. */
   onQuorumQueueFilled?: ((item: ReplacementItem) => void) | undefined
 }

@@ -1,40 +1,77 @@
 import {listTracked} from '../../../client/api/connections/tracked.js'
-import {emissionIntervalMs} from '../../../client/data_sources.js'
+import {sampleIntervalMs} from '../../../client/api/exchanges/idle_time.js'
 import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
-import {listDefaultExchangePublishers} from '../../state/clients.js'
+import {fetchDepth} from '../../state/counts.js'
+import {
+  countingDelayMs,
+  findPublishers,
+  hasPublishesAfter,
+  remainingPublishers,
+  unknownPublishers,
+} from '../../state/publishers.js'
 import {quoteName} from '../journal.js'
 import {hasOldQueue} from './definition.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
 
+/** Says, as a clause with advice, why the default exchange may get messages; `undefined` if there is no sign of that. */
+type PublisherFinder = (group: QueueGroup) => Promise<string | undefined>
+
 /**
- * Creates a check for unblocked users who may publish through the default exchange. While a queue is missing, the
- * broker would confirm their messages and drop them. The result is cached for five seconds.
+ * Creates a check for clients that may publish through the default exchange. While a queue is missing, the broker would
+ * confirm their messages and drop them. The result is cached for two seconds.
  *
- * @returns a function that throws ToolError (2) if it finds such a user, unless the item has `allowsLoss`
+ * @returns a function that throws ToolError (2) if there may be such a client, unless the item has `allowsLoss`
  */
-export function createPublisherCheck(group: QueueGroup): (member: QueueReplacement) => Promise<void> {
-  let latest: {user: Promise<string | undefined>; expiresAt: number} | undefined
+export function createPublisherCheck(
+  group: QueueGroup,
+  find: PublisherFinder = describeAnyPublisher,
+): (member: QueueReplacement) => Promise<void> {
+  let latest: {cause: Promise<string | undefined>; expiresAt: number} | undefined
   return async ({item}) => {
     if (item.allowsLoss) return
     if (!latest || clock.now() >= latest.expiresAt)
-      latest = {user: findUnblockedPublisher(group), expiresAt: clock.now() + emissionIntervalMs}
-    const user = await latest.user
-    if (user === undefined) return
-    const cause = `user ${quoteName(user)} may now publish through the default exchange`
-    throw new ToolError(`'${item.name}' was not replaced, because ${cause}. Run the command again.`, 'differs')
+      latest = {cause: find(group), expiresAt: clock.now() + sampleIntervalMs}
+    const cause = await latest.cause
+    if (cause === undefined) return
+    throw new ToolError(
+      `'${item.name}' was not replaced, because ${cause}, or accept the risk with --allow-data-loss.`,
+      'differs',
+    )
   }
 }
 
-/** Runs the publisher check for every old queue, before any message is moved. */
+/** Runs the part of the check that needs no wait, before any message is moved. */
 export const assertPublishersBlocked = (group: QueueGroup): Promise<void> =>
-  group.forEach(group.members.filter(hasOldQueue), createPublisherCheck(group))
+  group.forEach(group.members.filter(hasOldQueue), createPublisherCheck(group, describeUnblockedUser))
 
-async function findUnblockedPublisher({client, vhost, context}: QueueGroup): Promise<string | undefined> {
-  const blockedUsers = new Set(context.run.journal.blockedUsers.map(({user}) => user))
-  const publishers = (await listDefaultExchangePublishers(client, vhost)).filter(({user}) => !blockedUsers.has(user))
-  if (publishers.length === 0) return undefined
+/**
+ * Runs the whole check once the old queues are drained. They have no bindings by then, so a new message suggests a
+ * publisher that is too new for the statistics.
+ */
+export async function confirmPublishersStopped(group: QueueGroup): Promise<void> {
+  const members = group.members.filter((member) => hasOldQueue(member) && !member.item.allowsLoss)
+  let hasNewMessages = false
+  await group.forEach(members, async ({item, queue}) => {
+    if (queue?.type === 'classic' && (await fetchDepth(group.client, item)).messages_ready > 0) hasNewMessages = true
+  })
+  if (hasNewMessages) await group.client.pause('the statistics of new publishers', countingDelayMs)
+  await group.forEach(members, createPublisherCheck(group))
+}
+
+async function describeAnyPublisher(group: QueueGroup): Promise<string | undefined> {
+  const {client, vhost, context} = group
+  const isPublishedTo = await hasPublishesAfter(client, {vhost, name: ''}, context.run.clientsStoppedAt)
+  return (await describeUnblockedUser(group)) ?? (isPublishedTo ? remainingPublishers : undefined)
+}
+
+async function describeUnblockedUser({client, vhost, context}: QueueGroup): Promise<string | undefined> {
+  const {permitted, connected} = await findPublishers(client, {vhost, name: ''})
+  if (permitted === 'unknown') return unknownPublishers
+  const isUnblocked = (name: string) => context.run.journal.blockedUsers.every(({user}) => user !== name)
   // A closed channel can stay in the statistics for seconds.
-  const connections = await listTracked(client, vhost)
-  return publishers.find(({user}) => connections?.some((connection) => connection.user === user) ?? true)?.user
+  const connections = connected.some(isUnblocked) ? await listTracked(client, vhost) : []
+  const isConnected = (name: string) => connections?.some(({user}) => user === name) ?? true
+  const user = [...permitted, ...connected.filter(isConnected)].find(isUnblocked)
+  return user && `user ${quoteName(user)} may now publish through the default exchange: run the command again`
 }

@@ -18,7 +18,7 @@ import {
   toReplacement,
 } from './group.js'
 import {inspectQueues} from './inspect.js'
-import {assertPublishersBlocked} from './publishers.js'
+import {assertPublishersBlocked, confirmPublishersStopped} from './publishers.js'
 import {restoreQueues} from './restore.js'
 import {rollBackQueues} from './rollback.js'
 import {ShovelScheduler} from './shovel_scheduler.js'
@@ -26,7 +26,7 @@ import {swapQueues, TemporaryQueueNeededError} from './swap.js'
 import {clearTemporaryPolicies} from './temporary_policy.js'
 import {createTemporaryQueues, deleteTemporaryQueues} from './temporary_queue.js'
 
-export interface ProgressOptions extends Pick<GroupContext, 'onQuorumQueueFilled'> {
+export interface ProgressOptions extends Pick<GroupContext, 'checkQueue' | 'onQuorumQueueFilled'> {
   /** Once aborted, no further queue or exchange is replaced. Those already in progress are finished. */
   signal?: AbortSignal | undefined
   /** Called while a queue is replaced, with the estimated share of its work that is done, from 0 to 1. */
@@ -40,6 +40,7 @@ export interface ProgressOptions extends Pick<GroupContext, 'onQuorumQueueFilled
 const assertOldQueuesAsPlanned = (group: QueueGroup) =>
   group.forEach(group.members.filter(hasOldQueue), async ({item, queue}) => {
     if (queue) await assertAsPlanned(group.client, item, queue)
+    await group.context.checkQueue?.(item)
   })
 
 /** The phases of a queue replacement in order, each with the progress (0 to 1) to display once a queue has passed it. */
@@ -50,6 +51,7 @@ const phases = [
   [discardUnavailableQueues, 0],
   [createTemporaryQueues, 0.1],
   [drainOldQueues, 0.4],
+  [confirmPublishersStopped, 0.4],
   [confirmQuorumQueuesEmpty, 0.4],
   [swapQueues, 0.6],
   [restoreQueues, 0.9],
@@ -70,8 +72,8 @@ const phases = [
 export async function replaceQueues(run: ReplacementRun, options: ProgressOptions): Promise<void> {
   const items = run.journal.items.filter(({kind}) => kind === 'queue')
   if (items.length === 0) return
-  const {signal, onQuorumQueueFilled} = options
-  const context = {run, shovels: new ShovelScheduler(), signal, onQuorumQueueFilled}
+  const {signal, checkQueue, onQuorumQueueFilled} = options
+  const context = {run, shovels: new ShovelScheduler(), signal, checkQueue, onQuorumQueueFilled}
   for (const groupItems of splitIntoGroups(items, await fetchGroupSize(run.client, run.journal.vhost))) {
     let replacements = groupItems.map(toReplacement)
     while (replacements.length > 0 && !signal?.aborted)

@@ -1,5 +1,6 @@
 import {existsSync, readFileSync} from 'node:fs'
 import {beforeEach, describe, expect, it} from 'vitest'
+import {clock} from '../../../../src/lib/clock.js'
 import type {JsonObject} from '../../../../src/lib/json.js'
 import {selectMatching} from '../../../../src/operations/definitions/plan/affected_state.js'
 import {planQuorumConversion} from '../../../../src/operations/definitions/plan/conversion.js'
@@ -10,6 +11,7 @@ import {FakeDirectory, fullAccess} from '../../../helpers/fake_directory.js'
 import {connectToMock} from '../../../helpers/mock_client.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {absent, createPolicy, createShovel, planDefinitions, toFile} from '../../../helpers/plans.js'
+import {createPublishStatistics} from '../../../helpers/replacement.js'
 import {run, runAs} from '../../../helpers/run.js'
 
 mockNetwork()
@@ -72,7 +74,7 @@ describe('the replacement of a queue that gets dead letters through the default 
     expect(await listRisks(queueReplacement)).toContain('replacement')
   })
 
-  const addWorkQueue = (args = {}) => broker.addQueue('source', createMessages(2), {...route, ...args})
+  const addWorkQueue = (args = {}, count = 0) => broker.addQueue('source', createMessages(count), {...route, ...args})
   function addWorker(): void {
     setQueue({})
     addWorkQueue()
@@ -85,6 +87,15 @@ describe('the replacement of a queue that gets dead letters through the default 
     const {risks, changes} = await planDefinitions(queueReplacement)
     expect([risks, changes.flatMap(listNeeds)]).toEqual([[], ['replace', 'disconnect']])
     expect(changes[0]?.effects.blockedUsers).toEqual(['web'])
+  })
+
+  it('keeps the old queue if their source gets a message just before its worker is blocked', async () => {
+    addWorker()
+    broker.on(/^PUT \/user-limits/, () => void addWorkQueue({}, 1))
+    broker.on(/^(PUT|DELETE) \/(user-limits|connections)/, () => [204])
+    const {stdout} = await run('apply', toFile(queueReplacement), '--replace', '--disconnect')
+    expect(stdout).toContain("'source' now has messages")
+    expect(broker.writes).not.toContain('DELETE /queues/q')
   })
 
   const addChannel = (message_stats: object) =>
@@ -102,14 +113,23 @@ describe('the replacement of a queue that gets dead letters through the default 
     expect([risks, changes[0]?.effects.blockedUsers]).toEqual([[], users])
   })
 
+  it('blocks those who may write to an active exchange of their source', async () => {
+    addWorker()
+    broker.addExchange('x', 'direct', createPublishStatistics())
+    broker.bind('x', 'source', 'k')
+    broker.responses.set('/vhosts/permissions', [{user: 'other', read: '', write: '^x$'}])
+    expect((await planDefinitions(queueReplacement)).changes[0]?.effects.blockedUsers).toEqual(['web', 'other'])
+  })
+
   it('stays a risk if their source was peeked at, and a client polls some queue', async () => {
     setQueue({})
-    addWorkQueue().overrides = {message_stats: {get: 2}}
+    addWorkQueue({}, 2).overrides = {message_stats: {get: 2}}
     addChannel({get: 5})
     expect(await listRisks(queueReplacement)).toContain('may lose the messages dead-lettered')
   })
 
   it.each<[string, () => unknown, string]>([
+    ['a backlog', () => addWorkQueue({}, 2), ''],
     ['a TTL', () => addWorkQueue({'x-message-ttl': 60_000}), ', then add --allow-data-loss'],
     ['a length limit', () => addWorkQueue({'x-max-length': 9}), ', then add --allow-data-loss'],
     ['a delivery limit', () => addWorkQueue({...quorum, 'x-delivery-limit': 5}), ''],
@@ -328,7 +348,7 @@ describe('the replacement of a queue', () => {
       () =>
         setChannel({message_stats: {publish: 1}}).set('/exchanges/amq.default', {
           name: '',
-          message_stats: {publish_in: 1},
+          ...createPublishStatistics(),
         }),
       ['web'],
     ],
@@ -357,8 +377,76 @@ describe('the replacement of a queue', () => {
     ['has published', {publish: 1}, ['replace', 'allow-data-loss']],
   ])('needs no --disconnect for a channel of the caller that %s', async (_, stats, needs) => {
     setChannel({user: 'guest', message_stats: stats})
-    broker.responses.set('/exchanges/amq.default', {name: '', message_stats: {publish_in: 1}})
+    broker.responses.set('/exchanges/amq.default', {name: '', ...createPublishStatistics()})
     expect(listNeeds(await planChange())).toEqual(needs)
+  })
+
+  const setLastPublish = (findTime: () => number) => {
+    broker.responses.delete('/exchanges/amq.default')
+    broker.on(/^GET \/exchanges\/amq.default/, () => [200, {name: '', ...createPublishStatistics(findTime())}])
+  }
+
+  it.each([
+    [590, ['web']],
+    [610, undefined],
+  ])('%i seconds after a publish to the default exchange, blocks %j', async (age, blockedUsers) => {
+    const patterns = {guest: '.*', web: '^amq\\.default$', named: '^x$', reader: ''}
+    const grants = Object.entries(patterns).map(([user, write]) => ({user, write, read: ''}))
+    broker.responses.set('/vhosts/permissions', grants)
+    setChannel({user: 'named', message_stats: {publish: 1}})
+    setLastPublish(() => clock.now() - age * 1000)
+    expect((await planChange()).effects.blockedUsers).toEqual(blockedUsers)
+  })
+
+  it('is a risk if the default exchange stays in use, and nobody can be blocked', async () => {
+    let end = clock.now()
+    setLastPublish(() => Math.min(end, clock.now()))
+    expect(await listRisks(queueReplacement)).toBe('')
+    end = Number.POSITIVE_INFINITY
+    expect(await listRisks(queueReplacement)).toContain('still has publishers that cannot be blocked')
+  })
+
+  it('is a risk if the caller cannot list who may write to the active default exchange', async () => {
+    setTags('policymaker', 'monitoring')
+    expect(await listRisks(queueReplacement)).toBe('')
+    setLastPublish(() => clock.now() - 60_000)
+    expect(await listRisks(queueReplacement)).toContain('only an administrator can block')
+  })
+
+  it.each([
+    ['/queues/q', ['web'], false],
+    ['/amq/queue/q', ['web'], false],
+    [null, ['web'], true],
+    ['/exchanges/%78/key', undefined, true],
+    ['/exchanges/y', undefined, false],
+    ['/management', undefined, false],
+  ])('with an AMQP 1.0 publisher to %s, blocks %j', async (address, blockedUsers, usesExchange) => {
+    broker.responses
+      .set('/vhosts/connections', [{name: 'c', vhost: '/', user: 'web', protocol: 'AMQP 1-0'}])
+      .set('/connections/c/sessions', [{outgoing_links: [], incoming_links: [{target_address: address}]}])
+    expect((await planChange()).effects.blockedUsers).toEqual(blockedUsers)
+    expect((await listRisks(exchangeReplacement)).includes('AMQP 1.0 publishers')).toBe(usesExchange)
+  })
+
+  it.each([
+    ['web', true],
+    ['other', false],
+  ])('with a QoS 0 subscription of user %s, is a risk: %s', async (user, isRisk) => {
+    broker.setConsumer('q', 'web')
+    broker.addQueue('mqtt-subscription-aqos0').overrides = {exclusive: true, owner_pid_details: {name: 'c'}}
+    broker.responses.set('/vhosts/connections', [{name: 'c', vhost: '/', user, protocol: 'MQTT 5-0'}])
+    expect((await listRisks(queueReplacement)).includes('temporary subscription')).toBe(isRisk)
+  })
+
+  it.each([
+    ['^celery$', true],
+    ['.*', false],
+  ])('with Celery tasks and the write pattern %s, is a risk: %s', async (write, isRisk) => {
+    broker.responses.set('/vhosts/permissions', [{vhost: '/', user: 'web', read: '.*', write}])
+    expect(await listRisks(queueReplacement)).toBe('')
+    broker.addExchange('celery', 'direct')
+    broker.bind('celery', 'q', 'celery')
+    expect((await listRisks(queueReplacement)).includes('Celery tasks')).toBe(isRisk)
   })
 
   it.each<[string, () => unknown]>([

@@ -25,7 +25,14 @@ import {useFakeClock} from '../../../helpers/clock.js'
 import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {connectToMock} from '../../../helpers/mock_client.js'
 import {mockNetwork} from '../../../helpers/network.js'
-import {classic, createItem, createJournal, quorum, temporary} from '../../../helpers/replacement.js'
+import {
+  classic,
+  createItem,
+  createJournal,
+  createPublishStatistics,
+  quorum,
+  temporary,
+} from '../../../helpers/replacement.js'
 
 mockNetwork()
 
@@ -88,6 +95,24 @@ describe('the delivery limit of an old queue', () => {
   ])('is checked if an argument sets it and the queue %s', async (_, overrides, exit) => {
     broker.addQueue('orders', [], limited).overrides = overrides
     expect((await runPhases(createItem(limited, classic), raise))?.exit).toBe(exit)
+  })
+
+  it('is raised by policies whose patterns the broker accepts', async () => {
+    const items = Array.from({length: 5}, (_, index) => ({
+      ...createItem(quorum, classic),
+      name: 'q'.repeat(250) + index,
+    }))
+    for (const {name} of items) broker.addQueue(name, [], quorum)
+    let patterns: string[] = []
+    await runPhases(createItem(), async (group) => {
+      group.context.run.journal.items = items
+      await raise(group)
+      const policies = [...broker.policies.values()].filter(
+        ({definition}) => 'delivery-limit' in (definition as object),
+      )
+      patterns = policies.map(({pattern}) => String(pattern))
+    })
+    expect(patterns.map((pattern) => pattern.split('|').length)).toEqual([4, 1])
   })
 
   it('prevents the replacement if an operator policy sets one for the temporary queue', async () => {
@@ -349,10 +374,13 @@ describe('the deletion of an old queue', () => {
     expect(broker.queues.has('orders')).toBe(false)
   })
 
-  it('is refused for a publisher that appears after a shared check, even if connections are hidden', async () => {
+  it('is refused for a publisher that appears after a shared check, even if permissions are hidden', async () => {
     broker = new FakeBroker('4.3.6')
     const channels: object[] = []
-    broker.on(/^GET \/exchanges\/amq.default/, () => [200, {name: '', message_stats: {publish_in: 1}}])
+    broker.on(/^GET \/exchanges\/amq.default/, () => [
+      200,
+      {name: '', ...(channels.length > 0 && createPublishStatistics())},
+    ])
     broker.on(/^GET .*\/channels$/, () => [200, channels])
     broker.on(/^GET \/whoami/, () => [200, {name: 'guest', tags: ['policymaker', 'monitoring']}])
     const error = await runPhases(createItem(), async (group) => {
@@ -362,7 +390,7 @@ describe('the deletion of an old queue', () => {
       vi.advanceTimersByTime(5001)
       await group.forEach(group.members, check)
     })
-    expect(error).toMatchObject({message: expect.stringContaining("user 'app' may now publish")})
+    expect(error).toMatchObject({message: expect.stringContaining('only an administrator can block')})
   })
 })
 

@@ -1,5 +1,6 @@
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 import {HttpClient} from '../../../../src/client/http/client.js'
+import {clock} from '../../../../src/lib/clock.js'
 import type {ToolError} from '../../../../src/lib/errors.js'
 import {
   IncompleteReplacementError,
@@ -14,6 +15,7 @@ import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
 import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {origin} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
+import {createPublishStatistics} from '../../../helpers/replacement.js'
 import {run} from '../../../helpers/run.js'
 import {createSettings} from '../../../helpers/settings.js'
 
@@ -125,7 +127,7 @@ describe('replacing a queue', () => {
     /** @param isVisible whether the statistics show the publisher yet */
     function addPublisher({isVisible = (): boolean => true, isConnected = true} = {}): void {
       const channel = {vhost: '/', name: 'app (1)', user: 'app', message_stats: {publish: 1}}
-      broker.on(/^GET \/exchanges\/amq.default/, () => [200, {name: '', message_stats: {publish_in: 1}}])
+      broker.on(/^GET \/exchanges\/amq.default/, () => [200, {name: '', ...createPublishStatistics()}])
       broker.on(/^GET .*\/channels$/, () => [200, isVisible() ? [channel] : []])
       broker.on(/^GET \/connections/, () => [200, isConnected ? [{name: 'app', vhost: '/', user: 'app'}] : []])
     }
@@ -153,6 +155,70 @@ describe('replacing a queue', () => {
       broker.on(/^(PUT|DELETE) \/(user-limits|connections)/, () => [204])
       expect(await replace(replacement, options)).toBeUndefined()
       expectQueue(quorum)
+    })
+  })
+
+  describe('with a publisher that connects for each message', () => {
+    const item = queueItem(classic, quorum)
+    const options = {blockedUsers: ['app']}
+    const publishUntil = (findEnd: () => number) =>
+      broker.on(/^GET \/exchanges\/amq.default/, () => [
+        200,
+        {name: '', ...createPublishStatistics(Math.min(clock.now(), findEnd()))},
+      ])
+
+    beforeEach(() => {
+      broker.on(/^GET \/vhosts\/permissions/, () => [200, [{user: 'app', write: '.*'}]])
+      broker.on(/^(PUT|DELETE) \/(user-limits|connections)/, () => [204])
+    })
+
+    it('is refused if a user who may write is not blocked', async () => {
+      publishUntil(() => clock.now() - 300_000)
+      expect(await replace(item)).toMatchObject({exit: 'differs', message: expect.stringContaining("user 'app'")})
+      expectQueue(classic)
+    })
+
+    it('is refused if the counter still rises after the block', async () => {
+      publishUntil(() => clock.now())
+      const error = await replace(item, options)
+      expect(error).toMatchObject({exit: 'differs', message: expect.stringContaining('cannot be blocked')})
+      expect(broker.writes).not.toContain('DELETE /queues/orders')
+      expectQueue(classic)
+    })
+
+    it('succeeds if the counter includes the last publish only seconds after the block', async () => {
+      const countedAt = clock.now() + 5000
+      publishUntil(() => countedAt)
+      expect(await replace(item, options)).toBeUndefined()
+      expectQueue(quorum)
+    })
+
+    it('waits for the statistics if a message arrives in the drained queue', async () => {
+      let countedAt = Number.POSITIVE_INFINITY
+      broker.once(/^DELETE \/bindings/, () => {
+        countedAt = clock.now() + 5000
+        broker.on(
+          /^GET \/queues(\/orders)?$/,
+          () => void broker.queues.get('orders')?.messages.splice(0, 1, {payload: 'new'}),
+        )
+      })
+      broker.on(/^GET \/exchanges\/amq.default/, () => [
+        200,
+        {name: '', ...(clock.now() > countedAt && createPublishStatistics(countedAt))},
+      ])
+      broker.on(/^DELETE \/queues\/orders/, () => expect.unreachable())
+      expect(await replace(item)).toMatchObject({exit: 'differs', message: expect.stringContaining("user 'app'")})
+    })
+
+    it('closes only the connections to its virtual host', async () => {
+      const connections = [
+        {name: 'here', vhost: '/'},
+        {name: 'there', vhost: 'other'},
+      ]
+      broker.on(/^GET \/connections\/username\/app/, () => [200, connections])
+      expect(await replace(item, options)).toBeUndefined()
+      const closed = broker.writes.filter((request) => request.startsWith('DELETE /connections'))
+      expect(new Set(closed)).toEqual(new Set(['DELETE /connections/here']))
     })
   })
 

@@ -179,6 +179,14 @@ describe('the recovery of a run', () => {
     await expect(resume()).rejects.toThrow("the shovel 'feed' uses the queue")
   })
 
+  it('fails if the queue has vanished with its messages', async () => {
+    broker.queues.clear()
+    await expect(resume()).rejects.toMatchObject({
+      exit: 'partial',
+      message: expect.stringContaining('without its messages'),
+    })
+  })
+
   it('declares the old queue again if it cannot continue', async () => {
     broker.queues.clear()
     refuse(/^PUT \/parameters/)
