@@ -3,7 +3,7 @@ import {temporaryObjectName} from '../../src/operations/replace/item.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {drainQueue} from '../helpers/live/queue_messages.js'
 import {sendRequest} from '../helpers/live/requests.js'
-import {Workload} from '../helpers/live/workload.js'
+import {Workload, type WorkloadOptions} from '../helpers/live/workload.js'
 import {countLost, type History, type Tally, tally} from './check.js'
 import type {QueuePlan, RoundPlan} from './plan.js'
 import {createTopology, type Definitions, password} from './topology.js'
@@ -46,6 +46,15 @@ export class Application {
     await Promise.all(this.plan.queues.map((queue) => this.#addPublisher(queue, nodes).startPublisher()))
   }
 
+  /** Starts a publisher that connects for each message, and sends it to a queue through the default exchange. */
+  async startTransientPublisher(queue: string): Promise<void> {
+    const number = this.#publishers.length
+    const route = {exchange: '', routingKey: queue}
+    const workload = this.#createWorkload(`${queue}/${number}`, this.#nodes, number, {route, connectsPerMessage: true})
+    this.#publishers.push({queue, workload})
+    await workload.startPublisher()
+  }
+
   /** Starts a consumer for each of the queues that has none. By default, these are the planned consumers. */
   startConsumers(queues = this.plan.queues.filter(({hasConsumer}) => hasConsumer).map(({name}) => name)): void {
     for (const queue of queues.filter((name) => !this.#consumedQueues.has(name))) {
@@ -66,9 +75,10 @@ export class Application {
   /** Returns the IDs of the messages that a queue had before the operation. */
   backlogOf = (queue: string): string[] => this.#backlogs.get(queue) ?? []
 
-  /** The median number of confirms per second of the slowest publisher, or 0 before the publishers start. */
+  /** The median number of confirms per second of the slowest publisher that stays connected, or 0 before the publishers start. */
   get measuredRate(): number {
-    const rates = this.#publishers.map(({workload}) => workload.findMedianRate()).filter((rate) => rate > 0)
+    const steady = this.#publishers.filter(({workload}) => !workload.options.connectsPerMessage)
+    const rates = steady.map(({workload}) => workload.findMedianRate()).filter((rate) => rate > 0)
     return rates.length > 0 ? Math.min(...rates) : 0
   }
 
@@ -148,7 +158,7 @@ export class Application {
   /** A workload prefixes its IDs with its `queue`, so each publisher gets a name of its own. */
   #addPublisher({name, exchange}: QueuePlan, nodes: readonly Broker[]): Workload {
     const number = this.#publishers.length
-    const workload = this.#createWorkload(`${name}/${number}`, nodes, number, {exchange, routingKey: name})
+    const workload = this.#createWorkload(`${name}/${number}`, nodes, number, {route: {exchange, routingKey: name}})
     this.#publishers.push({queue: name, workload})
     return workload
   }
@@ -158,7 +168,7 @@ export class Application {
     queue: string,
     nodes: readonly Broker[],
     offset: number,
-    route?: {exchange: string; routingKey: string},
+    options: Pick<WorkloadOptions, 'route' | 'connectsPerMessage'> = {},
   ) {
     return new Workload({
       nodes: nodes.map((_, index) => nodes[(index + offset) % nodes.length] as Broker),
@@ -166,7 +176,7 @@ export class Application {
       user: {username: this.vhost, password},
       queue,
       intervalMs: 1000 / this.plan.publishRate,
-      ...(route && {route}),
+      ...options,
     })
   }
 }

@@ -51,8 +51,8 @@ const runTimeoutMs = 600_000
 const checkTimeoutMs = 20_000
 /** What each message a second adds to that: the shovels of a migration must catch up with the publishers. */
 const checkTimeoutPerRateMs = 300
-/** rmqctl finds clients in the statistics, which refresh every five seconds. */
-const warmUpMs = 6000
+/** rmqctl finds clients in the statistics, which take up to 7.5 seconds to count a publish. */
+const warmUpMs = 8000
 
 /** The state of a round, and the actions that an operation is written in. */
 export class Round {
@@ -110,6 +110,8 @@ export class Round {
   async startClients(): Promise<void> {
     for (const application of [this.tested, this.control]) application.startConsumers()
     await Promise.all([this.tested.startPublishers(), this.control.startPublishers()])
+    const {name} = this.plan.queues[0]
+    await Promise.all([this.tested.startTransientPublisher(name), this.control.startTransientPublisher(name)])
     await sleep(warmUpMs)
   }
 
