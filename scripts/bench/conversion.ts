@@ -2,7 +2,7 @@ import {Pool} from 'undici'
 
 import {callApi} from '../../test/helpers/broker/api.js'
 import type {Broker} from '../../test/helpers/broker/index.js'
-import {drainQueue, fillQueue} from '../../test/helpers/live/queue_messages.js'
+import {drainQueue, fillQueueByExchange} from '../../test/helpers/live/queue_messages.js'
 import {measureUsage} from './peak_memory.js'
 import {buildEnv, formatAuthorization, program} from './subjects.js'
 import {formatAsMs, formatMegabytes, formatRatio, formatTable} from './table.js'
@@ -47,7 +47,7 @@ async function withWorkload<T>(broker: Broker, workload: Workload, measure: () =
   await callApi(broker, 'PUT', `/vhosts/${vhost}`, {})
   await declareQueues(broker, workload, 'classic', false)
   if (workload.messagesPerQueue > 0)
-    await forEachQueue(workload, (name) => fillQueue(broker, vhost, name, workload.messagesPerQueue))
+    await forEachQueue(workload, (name) => fillQueueByExchange(broker, vhost, name, workload.messagesPerQueue))
   const result = await measure()
   await callApi(broker, 'DELETE', `/vhosts/${vhost}`)
   return result

@@ -10,7 +10,7 @@ import {meetsMinVersion} from '../helpers/broker/versions.js'
 import {startAuthServer} from '../helpers/live/http_auth.js'
 import {clusterPollOptions, runCtl, takeDown} from '../helpers/live/nodes.js'
 import {createTokenIssuer} from '../helpers/live/oauth.js'
-import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
+import {drainQueue, fillQueue, fillQueueByExchange} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {type State, targetVersion} from './states.js'
 
@@ -178,7 +178,7 @@ export async function createScratchVhost(broker: Broker, vhost: string): Promise
   await put(encodePath`/exchanges/${vhost}/events`, {type: 'topic', durable: true})
   for (const name of ['source', 'target']) await put(encodePath`/queues/${vhost}/${name}`, {durable: true})
   await sendRequest(broker, 'POST', encodePath`/bindings/${vhost}/e/events/q/source`, {routing_key: 'old'})
-  await fillQueue(broker, vhost, 'source', messageIds.length)
+  await fillQueueByExchange(broker, vhost, 'source', messageIds.length)
 }
 
 /** Consumes the messages of all queues of a virtual host, and returns them by queue name. Streams are skipped. */

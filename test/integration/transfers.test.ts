@@ -3,7 +3,7 @@ import {afterAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest
 
 import {callApi} from '../helpers/broker/api.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
-import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.js'
+import {drainQueue, fillQueue, fillQueueByExchange, rejectAll} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
@@ -59,7 +59,7 @@ async function expectMessages(expected: Record<string, string[]>) {
 async function declareOrders() {
   await declare('orders', {'x-queue-type': 'classic'})
   await send('POST', `/bindings/${v}/e/amq.topic/q/orders`, {routing_key: 'order.#'})
-  await fillQueue(broker, vhost, 'orders', count)
+  await fillQueueByExchange(broker, vhost, 'orders', count)
 }
 
 const expectBinding = async () =>

@@ -15,7 +15,7 @@ import type {StartedBroker} from '../helpers/broker/index.js'
 import {startNode} from '../helpers/live/dedicated_brokers.js'
 import {startLdap} from '../helpers/live/ldap.js'
 import {startOidcProvider} from '../helpers/live/oidc.js'
-import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
+import {drainQueue, fillQueueByExchange} from '../helpers/live/queue_messages.js'
 import {asRmqctl, evalErlang, spawnRmqctl} from '../helpers/live/tools.js'
 import {assertNoSecrets} from '../helpers/secret_scan.js'
 import {Servers} from '../helpers/servers.js'
@@ -138,7 +138,7 @@ const conversion = () => `convert_queues --vhost ${name} --disconnect jobs`
 async function startApplication() {
   await callApi(broker, 'PUT', `/users/${name}`, {password: 's3cret', tags: ''})
   await callApi(broker, 'PUT', `/permissions/${name}/${name}`, {configure: '.*', write: '.*', read: '.*'})
-  await fillQueue(broker, name, 'jobs', 500)
+  await fillQueueByExchange(broker, name, 'jobs', 500)
   const connect = () => amqp.connect(`amqp://${name}:s3cret@127.0.0.1:${broker.amqpPort}/${name}`)
   const channel = await (await connect()).on('error', () => {}).createChannel()
   await channel.prefetch(1)
@@ -201,7 +201,7 @@ describe('token_command', () => {
     provider.tokens.lifetime = 600
     const {output, outcome} = start('await check_queue jobs messages=1')
     await expect.poll(() => output.stderr.split('/api/queues').length, polling).toBeGreaterThan(5)
-    await fillQueue(broker, name, 'jobs', 1)
+    await fillQueueByExchange(broker, name, 'jobs', 1)
     expect(await outcome).toMatchObject({exitCode: 0})
     expect(provider.tokens.issuedCount).toBe(1)
   })
