@@ -150,3 +150,27 @@ describe('while other shovels often hold the lock that a shovel needs to start a
     expect(await drainQueue(node, 'counted', 'archive')).toEqual(numbers.slice(0, 20_000))
   })
 })
+
+describe.concurrent('after the virtual host / has been deleted on a broker without federation', () => {
+  const numbers = Array.from({length: 2500}, (_, index) => `${index}`)
+  let lean: StartedBroker
+  beforeAll(async () => {
+    lean = await startNode({isStock: true, plugins: ['rabbitmq_shovel']})
+    await sendRequest(lean, 'DELETE', '/vhosts/%2F')
+    return () => lean.stop()
+  })
+
+  it.for([
+    {type: 'classic', args: ['move_messages', 'orders', 'archive'], destination: 'archive'},
+    {type: 'classic', args: ['convert_queues', 'orders', 'other'], destination: 'orders'},
+  ])('$args.0 of a $type queue moves each message once', async ({type, args, destination}, {expect}) => {
+    const vhost = `${type}-${destination}`
+    await createVhost(lean, vhost, ['guest'])
+    for (const name of ['orders', 'other', 'archive'])
+      await sendRequest(lean, 'PUT', `/queues/${vhost}/${name}`, {durable: true, arguments: {'x-queue-type': type}})
+    for (const name of ['orders', 'other']) await fillQueue(lean, vhost, name, numbers.length)
+    const {exitCode, stderr} = await runRmqctl(lean, [...args, '-p', vhost], asRmqctl)
+    expect(exitCode, stderr).toBe(0)
+    expect(await drainQueue(lean, vhost, destination)).toEqual(numbers)
+  })
+})

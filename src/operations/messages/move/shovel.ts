@@ -1,6 +1,7 @@
 import * as shovels from '../../../client/api/shovels.js'
 import {clusterSupports} from '../../../client/api/versions.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
+import {cachePerClient} from '../../../client/http/cache.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {HttpError, ignoreError, isTransient, LoginRefused, ToolError, UnknownOutcome} from '../../../lib/errors.js'
@@ -11,6 +12,9 @@ import type {ShovelOutcome, TemporaryRoute} from './route.js'
 
 /** Thrown after deleting a shovel that removed no ready message. It may still have published copies of some. */
 export class IdleShovelError extends ToolError {}
+
+/** An `IdleShovelError` for a shovel whose state the API has not shown, so that it may never have started. */
+class UnlistedShovelError extends IdleShovelError {}
 
 export interface ChunkOptions {
   source: ResourceRef
@@ -65,6 +69,13 @@ const lateShovelTimeoutMs = 60_000
 const mayReconnect = (client: HttpClient): Promise<boolean> => clusterSupports(client, 'transientShovels')
 
 /**
+ * The shovel names that a client has used, and whether the broker takes such a name for that of a running shovel. It does so
+ * once the virtual host `/` has been deleted, unless the federation plugin is enabled (seen on 4.2.5). The new shovel is then
+ * stored but never started, and only its deletion releases the name.
+ */
+const getNameUsage = cachePerClient(async () => ({names: new Set<string>(), needsRelease: false}))
+
+/**
  * Moves one chunk of messages with a self-deleting dynamic shovel. Unless `isCancellable` is set, the shovel is not
  * deleted while it makes progress, because the messages in flight would end up in both queues.
  *
@@ -73,6 +84,27 @@ const mayReconnect = (client: HttpClient): Promise<boolean> => clusterSupports(c
  * @see https://www.rabbitmq.com/docs/shovel-dynamic
  */
 export async function moveChunk(client: HttpClient, chunk: ChunkOptions): Promise<ShovelOutcome> {
+  const usage = await getNameUsage(client)
+  const isReused = usage.names.has(chunk.shovelName)
+  usage.names.add(chunk.shovelName)
+  if (!isReused) return runShovel(client, chunk)
+  if (usage.needsRelease) await releaseName(client.unguarded, chunk)
+  else {
+    const outcome = await runShovel(client, chunk).catch(ignoreError(UnlistedShovelError))
+    if (outcome) return outcome
+    usage.needsRelease = true
+  }
+  return runShovel(client, chunk)
+}
+
+/** Only a shovel that is defined can be deleted, so this defines one that moves nothing. */
+async function releaseName(client: HttpClient, chunk: ChunkOptions): Promise<void> {
+  const shovel = {vhost: chunk.source.vhost, name: chunk.shovelName}
+  await shovels.start(client, shovel.vhost, shovel.name, toShovelDefinition({...chunk, size: 0}))
+  await removeShovel(client, shovel)
+}
+
+async function runShovel(client: HttpClient, chunk: ChunkOptions): Promise<ShovelOutcome> {
   const shovel = {vhost: chunk.source.vhost, name: chunk.shovelName}
   const definition = {...toShovelDefinition(chunk), 'reconnect-delay': (await mayReconnect(client)) ? 1 : 0}
   try {
@@ -283,7 +315,8 @@ async function removeIdleShovel(
   depth: QueueDepth,
 ): Promise<Partial<ShovelOutcome>> {
   const statuses = await shovels.list(client, shovel.vhost).catch(() => [])
-  const reason = statuses.find(({vhost, name}) => name === shovel.name && vhost === shovel.vhost)?.reason ?? ''
+  const status = statuses.find(({vhost, name}) => name === shovel.name && vhost === shovel.vhost)
+  const reason = status?.reason ?? ''
   await removeShovel(client, shovel)
   if (depth.messages_ready === 0) return {isStarved: true}
   // A rare crash of the shovel's connection (seen on 3.10.8). It may have published messages without acknowledging them.
@@ -292,7 +325,7 @@ async function removeIdleShovel(
     return {wasDisrupted: true}
   }
   // No status proves that it never ran: it shows only the last attempt, and the user may not see it.
-  throw new IdleShovelError(
+  throw new (status ? IdleShovelError : UnlistedShovelError)(
     `the shovel is not moving messages out of '${source.name}'${reason && `: ${reason}`}. If it failed after it had started, some messages may have been moved or duplicated.`,
     'unavailable',
   )

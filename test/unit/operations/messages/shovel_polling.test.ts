@@ -171,6 +171,56 @@ describe('the loop that polls a shovel', () => {
   })
 })
 
+describe('a shovel that reuses a name', () => {
+  const move = async () => {
+    const source = {vhost: '/', name: 'source'}
+    const route = {vhost: '/', exchange: 'out'}
+    return moveChunk(client, {
+      source,
+      route,
+      size: 1,
+      shovelName: 'next',
+      initialDepth: await fetchDepth(client, source),
+    })
+  }
+  beforeEach(() => {
+    broker.addQueue('destination')
+    broker.addExchange('out', 'fanout')
+    broker.bind('out', 'destination')
+  })
+
+  /** Makes the broker store a shovel without starting it, from the end of one until the next deletion. */
+  function holdNames(isHeld = false) {
+    broker.on(/^DELETE \/parameters/, () => {
+      isHeld = false
+    })
+    broker.on(/^PUT \/parameters/, () => {
+      if (isHeld) broker.shovels.set('next', {})
+      isHeld = true
+      return broker.shovels.has('next') ? [201] : undefined
+    })
+  }
+
+  it('is repeated if the broker does not start it, and only the first one costs a wait', async () => {
+    holdNames()
+    for (let count = 0; count < 3; count++) expect(await move()).toEqual({isStarved: false, wasDisrupted: false})
+    expect(broker.getPayloads('destination')).toEqual(createMessages(3).map(({payload}) => payload))
+    expect(Math.floor(seconds())).toBe(10)
+  })
+
+  it('is not repeated if the broker shows that it has started', async () => {
+    holdNames()
+    broker.on(/^GET \/shovels/, () => [200, [{name: 'next', vhost: '/', node: 'rabbit@one', reason: 'crashed'}]])
+    await move()
+    await expect(move()).rejects.toThrow("not moving messages out of 'source': crashed")
+  })
+
+  it('is not repeated if the name is new', async () => {
+    holdNames(true)
+    await expect(move()).rejects.toThrow("not moving messages out of 'source'")
+  })
+})
+
 describe('a shovel whose creation gets no response', () => {
   async function move(status: number, signal?: AbortSignal) {
     broker.shovels.clear()
