@@ -162,6 +162,7 @@ describe.concurrent('after the virtual host / has been deleted on a broker witho
 
   it.for([
     {type: 'classic', args: ['move_messages', 'orders', 'archive'], destination: 'archive'},
+    {type: 'quorum', args: ['move_messages', 'orders', 'archive'], destination: 'archive'},
     {type: 'classic', args: ['convert_queues', 'orders', 'other'], destination: 'orders'},
   ])('$args.0 of a $type queue moves each message once', async ({type, args, destination}, {expect}) => {
     const vhost = `${type}-${destination}`

@@ -211,7 +211,10 @@ class Move {
     const {client, result, shovelName} = this
     const {source, queue, route, routingKey, signal} = this.options
     await raiseDeliveryLimit(client, source)
-    const initialDepth = await fetchDepth(client, source)
+    const depth = await fetchDepth(client, source)
+    // A quorum queue may still count the previous chunk, so that a shovel that never starts would seem to have moved it.
+    const maxCount = source.type === 'quorum' ? this.initial.source.messages - result.moved : depth.messages
+    const initialDepth = {...depth, messages: Math.min(depth.messages, maxCount)}
     const onProgress = (ready: number) => {
       this.#progressCount = result.moved + Math.min(size, Math.max(0, initialDepth.messages_ready - ready))
     }
