@@ -27,6 +27,8 @@ export type ReplacementItem = {
    * unavailable during planning, and the user accepted the loss.
    */
   discardsIfUnavailable?: boolean
+  /** Whether the plan saw AMQP 1.0 clients. While they are disconnected, nothing else shows that such messages may exist. */
+  hadAmqp10Clients?: boolean
   /** The bindings of an unavailable queue that is deleted with its messages, kept until the new queue has them. */
   bindings?: BindingIdentity[]
   /**

@@ -13,7 +13,18 @@ export const hasOnlyFields = (object: object, fields: readonly string[]): boolea
   Object.keys(object).every((field) => fields.includes(field))
 
 const journalFields = ['vhost', 'items', 'blockedUsers', 'defaultType', 'hasStoppedShovels', 'owner']
-const itemFields = ['kind', 'vhost', 'name', 'from', 'to', 'allowsLoss', 'discardsIfUnavailable', 'bindings', 'pending']
+const itemFields = [
+  'kind',
+  'vhost',
+  'name',
+  'from',
+  'to',
+  'allowsLoss',
+  'discardsIfUnavailable',
+  'hadAmqp10Clients',
+  'bindings',
+  'pending',
+]
 
 /**
  * Whether a value has exactly the shape of a `Journal`. A queue's bindings and pending request must concern only that

@@ -96,7 +96,12 @@ async function assertSourcesEmpty(client: HttpClient, item: ReplacementItem, {ef
 }
 
 /** Converts a planned replacement for `replaceAll`. A queue keeps its type if the file specifies none. */
-export function toReplacementItem({kind, item, live = {}, effects: {outage}}: Change): ReplacementItem {
+export function toReplacementItem({
+  kind,
+  item,
+  live = {},
+  effects: {outage, hadAmqp10Clients},
+}: Change): ReplacementItem {
   const toResourceDefinition = (source: JsonObject) => {
     const definition = toDefinition(kind, {...source, type: source.type ?? live.type ?? null})
     const {type, ...properties} = omitFields(definition, ['vhost', 'name'])
@@ -110,5 +115,6 @@ export function toReplacementItem({kind, item, live = {}, effects: {outage}}: Ch
     from: toResourceDefinition(live),
     to: toResourceDefinition(item),
     ...(outage !== undefined && {discardsIfUnavailable: true}),
+    ...(hadAmqp10Clients && {hadAmqp10Clients}),
   }
 }

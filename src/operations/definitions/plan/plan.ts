@@ -76,6 +76,8 @@ export type Effects = Readonly<{
   blockedSources?: ReadonlyMap<string, number>
   /** The shovels that are deleted while a queue is replaced, and then restored. */
   shovels?: ResourceRef[]
+  /** Whether the virtual host of a replaced queue has AMQP 1.0 clients when the plan is made. */
+  hadAmqp10Clients?: boolean
   /** Whether the queue is bound to its lasting exchange. That binding is not listed in `bindings`. */
   hasLastingExchange?: boolean
   /** The lasting exchange through which messages are moved back to a replaced queue. */
