@@ -327,6 +327,8 @@ const capabilities = {
   amqp10Sessions: {since: '4.1', source: 'rabbit_mgmt_wm_connection_sessions.erl'},
   /** The application `cowlib` belongs to the core instead of a plugin. */
   cowlibInCore: {since: '4.1', source: 'deps/rabbit/Makefile'},
+  /** Shovels with the protocol `local` stop during a resource alarm. 4.2.0 has the protocol, but ignores alarms. */
+  localShovels: {since: '4.2.1', source: 'release notes of 4.2.1'},
   /** A policy with `single-active-consumer` applies to quorum queues and streams. */
   singleActiveConsumerPolicies: {since: '4.2', source: 'rabbit_quorum_queue.erl'},
   /**

@@ -141,8 +141,13 @@ type ShovelRef = Required<Pick<Shovel, 'vhost' | 'name'>>
 
 export type ShovelDefinition = JsonObject
 
-/** Returns the URI of a virtual host in the same cluster, with which a shovel needs no credentials. */
-export const toLocalUri = (vhost: string) => `amqp:///${encodeURIComponent(vhost)}`
+/**
+ * Returns the URI of a virtual host in the same cluster, with which a shovel needs no password.
+ *
+ * @param username for the protocol `local`, which otherwise logs in as `guest`
+ */
+export const toLocalUri = (vhost: string, username?: string) =>
+  `amqp://${username === undefined ? '' : `${encodeURIComponent(username)}@`}/${encodeURIComponent(vhost)}`
 
 /**
  * `URL` cannot be used, because it rejects a user without a host.

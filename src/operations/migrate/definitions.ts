@@ -32,7 +32,7 @@ import {describeItemWithVhost, quote} from '../definitions/load/naming.js'
 import {findConversionBlocker, toQuorumQueue} from '../definitions/plan/conversion.js'
 import {fetchUserDefinedItems} from '../definitions/plan/live_state.js'
 import {type Delivery, describeDeniedConsumers} from '../messages/lasting_exchange.js'
-import {listAmqp10Notes} from '../state/amqp10.js'
+import {describeAmqp10Loss, listAmqp10Vhosts} from '../state/amqp10.js'
 import {type PreservedBehaviour, preserveBehaviour, type TranslatedVhost} from './behaviour.js'
 import {listLimitations} from './limitations.js'
 import type {ClusterClients} from './sides.js'
@@ -151,7 +151,7 @@ export async function translateDefinitions(
       ...listShovelNotes(translatedVhosts, target.version),
       ...limitations.leftBehind,
       ...limitations.blocking,
-      ...(await listAmqp10Notes(clusters.old, selectedVhost, clusters.new)),
+      ...(await listAmqp10Vhosts(clusters.old, selectedVhost, clusters.new)).map(describeAmqp10Loss),
     ],
     leftBehind: [...leftBehind, ...limitations.leftBehind],
     queues: new Map(preserved.flatMap(({queues}) => [...queues])),

@@ -1,35 +1,77 @@
 import {isAmqp10Client, listAllProtocols} from '../../client/api/connections/index.js'
+import * as session from '../../client/api/session/index.js'
 import {hasStatistics} from '../../client/api/statistics.js'
-import {nodeSupports} from '../../client/api/versions.js'
+import {clusterSupports, nodeSupports} from '../../client/api/versions.js'
+import {cachePerClient} from '../../client/http/cache.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {HttpError, ignoreError} from '../../lib/errors.js'
+import {HttpError, ignoreError, ToolError} from '../../lib/errors.js'
+import type {ResourceRef} from './counts.js'
 
-const consequence =
-  'the broker converts their messages to AMQP 0-9-1 for rmqctl, which drops subject, to and other properties, and changes the types of IDs'
+// A queue does not report the protocol of its messages, and a peek returns them converted. So the only sign of AMQP 1.0
+// messages is a connected client.
+
+const consequence = 'their messages would lose subject, to and other properties in the conversion to AMQP 0-9-1'
 
 /**
- * Returns a warning, without a full stop, for each virtual host with AMQP 1.0 clients:
- * `GET /api[/vhosts/{vhost}]/connections`. Their messages lose properties when rmqctl moves or gets them over AMQP
- * 0-9-1. If the API does not show the clients' protocols, returns a single warning that says so.
+ * Lists the virtual hosts in which the user sees AMQP 1.0 clients: `GET /api[/vhosts/{vhost}]/connections`. If the API does
+ * not show the clients' protocols, it only warns: a refusal would stop every move on such a broker.
  *
  * @param vhost `undefined` for all virtual hosts
  * @param newest the cluster with the highest version that the clients will publish to, such as the new cluster of a
- *   migration. There are no warnings unless it supports AMQP 1.0 natively.
+ *   migration. The list is empty unless it supports AMQP 1.0 natively.
  */
-export async function listAmqp10Notes(client: HttpClient, vhost?: string, newest = client): Promise<string[]> {
+export async function listAmqp10Vhosts(client: HttpClient, vhost?: string, newest = client): Promise<string[]> {
   if (!(await nodeSupports(newest, 'nativeAmqp10'))) return []
   const connections = await listAllProtocols(client, ['vhost', 'protocol'], vhost).catch(ignoreError(HttpError))
-  const isUnknown =
-    !connections || (connections.some(({protocol}) => protocol === undefined) && !(await hasStatistics(client)))
-  if (isUnknown)
-    return [
-      `the API does not show whether ${vhost === undefined ? 'the cluster' : `vhost '${vhost}'`} has AMQP 1.0 clients: if so, ${consequence}`,
-    ]
-  const vhostNames = new Set(connections.filter(isAmqp10Client).map((connection) => connection.vhost))
-  return [...vhostNames].map((name) => `vhost '${name}' has AMQP 1.0 clients: ${consequence}`)
+  if (!connections || (connections.some(({protocol}) => protocol === undefined) && !(await hasStatistics(client))))
+    client.warn(`the API does not show whether there are AMQP 1.0 clients: if so, ${consequence}.`)
+  return [...new Set(connections?.filter(isAmqp10Client).map((connection) => connection.vhost))]
 }
 
-/** Warns if a virtual host may have AMQP 1.0 clients, whose messages lose properties when rmqctl moves or gets them. */
+/** Says, as a clause, that reading the messages of a virtual host with AMQP 0-9-1 would alter them. */
+export const describeAmqp10Loss = (vhost: string): string => `vhost '${vhost}' has AMQP 1.0 clients, and ${consequence}`
+
+const getObservations = cachePerClient(async () => new Map<string, boolean>())
+
+/** Whether `listAmqp10Vhosts` lists a virtual host. Cached, so that all shovels of a move follow its check. */
+export async function hasAmqp10Clients(client: HttpClient, vhost: string): Promise<boolean> {
+  const observations = await getObservations(client)
+  if (!observations.has(vhost)) observations.set(vhost, (await listAmqp10Vhosts(client, vhost)).length > 0)
+  return observations.get(vhost) === true
+}
+
+/** Says, as a clause, why a backup would alter the messages of a virtual host; `undefined` if nothing shows that. */
+export const findAmqp10BackupLoss = async (client: HttpClient, vhost: string): Promise<string | undefined> =>
+  (await hasAmqp10Clients(client, vhost)) ? describeAmqp10Loss(vhost) : undefined
+
+/**
+ * Says, as a clause, why shovels cannot use the protocol `local`, which converts no message; `undefined` if they can. Such a
+ * shovel logs in, which works without storing a password only for an internal user.
+ */
+export async function findLocalShovelObstacle(client: HttpClient): Promise<string | undefined> {
+  if (!(await clusterSupports(client, 'localShovels'))) return 'rmqctl can avoid that only from RabbitMQ 4.2.1 on'
+  return (await session.isExternal(client)) ? 'rmqctl can avoid that only as an internal user' : undefined
+}
+
+/**
+ * Checks that a move is not known to alter AMQP 1.0 messages. Call it with the client of the move.
+ *
+ * @throws ToolError (2)
+ */
+export async function assertKeepsAmqp10Messages(
+  client: HttpClient,
+  {source: {vhost}, total, isLossAllowed}: {source: ResourceRef; total: number; isLossAllowed: boolean},
+): Promise<void> {
+  if (total === 0 || isLossAllowed || !(await hasAmqp10Clients(client, vhost))) return
+  const obstacle = await findLocalShovelObstacle(client)
+  if (!obstacle) return
+  throw new ToolError(
+    `nothing was moved: ${describeAmqp10Loss(vhost)}; ${obstacle}. Move them with an AMQP 1.0 client, or accept that with --allow-data-loss.`,
+    'differs',
+  )
+}
+
+/** Warns if a virtual host has AMQP 1.0 clients. */
 export async function warnOfAmqp10Clients(client: HttpClient, vhost: string): Promise<void> {
-  for (const note of await listAmqp10Notes(client, vhost)) client.warn(`${note}.`)
+  if (await hasAmqp10Clients(client, vhost)) client.warn(`${describeAmqp10Loss(vhost)}.`)
 }

@@ -12,13 +12,13 @@ import {isSameJson} from '../../../lib/json.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import type {BehaviourChange} from '../../../model/behaviour/change.js'
 import {isNewerSetting} from '../../../model/queue_arguments.js'
-import type {Risk} from '../../../model/risks/risk.js'
+import {type Risk, toRisk} from '../../../model/risks/risk.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import {listEncodings} from '../../../output/redactor.js'
 import {quoteName} from '../../replace/journal.js'
 import type {RunSelection} from '../../replace/recovery.js'
 import {describeUnmanagedShovel, listShovels, mustStop, type ShovelParameter, usesItem} from '../../replace/shovels.js'
-import {listAmqp10Notes} from '../../state/amqp10.js'
+import {findLocalShovelObstacle, listAmqp10Vhosts} from '../../state/amqp10.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {findBufferRisks} from '../../state/shovels.js'
 import {exchange, kinds, parameter, permission, queue, vhost as vhostKind} from '../kinds/index.js'
@@ -34,12 +34,15 @@ import {
   createPlan,
   type Effects,
   isRiskOf,
+  keepsMessages,
+  movesMessages,
   type Plan,
   type PruneOptions,
   replacesQueue,
   vhostNameOf,
   withEffects,
 } from './plan.js'
+import {duringReplacement, toRiskObject} from './replacement_risks.js'
 import {planRecoveries} from './unfinished_runs.js'
 import {findUnusableQueues} from './unusable_queues.js'
 
@@ -103,7 +106,8 @@ export async function compareWithBroker(
     draft.changes.filter((change) => !isExcluded(change)),
     options,
   )
-  const {changes, ...shovels} = await analyseShovels(client, listedItems, analysis.changes)
+  const amqp10 = await analyseAmqp10Clients(client, analysis.changes)
+  const {changes, ...shovels} = await analyseShovels(client, listedItems, amqp10.changes)
   const {recoveries, notes: journalNotes} = await planRecoveries(
     client,
     listedItems,
@@ -113,7 +117,7 @@ export async function compareWithBroker(
   const migrated = changes.map(({kind, item}) =>
     kind === queue ? findMigratedQueue?.(toResourceRef(item)) : undefined,
   )
-  const risks = [analysis, shovels, ...recoveries, ...migrated].flatMap((each) => each?.risks ?? [])
+  const risks = [analysis, amqp10, shovels, ...recoveries, ...migrated].flatMap((each) => each?.risks ?? [])
   const complete = (change: Change, index: number) =>
     withEffects(change, {...migrated[index]?.effects, hasRisk: risks.some((risk) => isRiskOf(change, risk))})
   const completed = await withCreatorGrants(client, listedItems, withVhostBehaviour(changes.map(complete), migrated))
@@ -245,6 +249,26 @@ function withLiveNulls(desired: DesiredState, live: LiveState): DesiredState {
   return {...desired, present}
 }
 
+/** Marks the replacements that may move AMQP 1.0 messages, and finds those whose shovels would alter them. */
+async function analyseAmqp10Clients(
+  client: HttpClient,
+  changes: readonly Change[],
+): Promise<{changes: readonly Change[]; risks: Risk[]}> {
+  const moving = changes.filter((change) => movesMessages(change) && keepsMessages(change))
+  const listed = await mapConcurrently(new Set(moving.map(vhostNameOf)), (vhost) => listAmqp10Vhosts(client, vhost))
+  const vhosts = listed.flat()
+  const affected = new Set(moving.filter((change) => vhosts.includes(vhostNameOf(change))))
+  const obstacle = affected.size > 0 && (await findLocalShovelObstacle(client))
+  const hazard = {
+    ...duringReplacement(`may hold AMQP 1.0 messages, which would lose subject, to and other properties; ${obstacle}`),
+    remedy: 'stop the AMQP 1.0 clients of its virtual host once the queue is empty',
+  }
+  return {
+    changes: changes.map((change) => (affected.has(change) ? withEffects(change, {hadAmqp10Clients: true}) : change)),
+    risks: obstacle ? [...affected].map((change) => toRisk(toRiskObject(change), hazard)) : [],
+  }
+}
+
 /**
  * Finds the shovels that use a replaced queue, which must be deleted during the replacement. It is refused if the files
  * do not list such a shovel, because nothing could recreate the shovel after an interruption.
@@ -260,8 +284,7 @@ async function analyseShovels(
   // The preflight check refuses a user who may not list shovels.
   const shovels = (await listShovels(client, queues).catch(ignoreStatus(401, 403))) ?? []
   const managedKeys = new Set([...listedItems, ...changes].map(({kind, item}) => itemKeyOf(kind, item)))
-  const vhosts = new Set(queues.map(({vhost}) => vhost))
-  const notes = (await mapConcurrently(vhosts, (vhost) => listAmqp10Notes(client, vhost))).flat()
+  const notes: string[] = []
   const isManaged = ({vhost, component, name}: ShovelParameter) =>
     managedKeys.has(itemKeyOf(parameter, {vhost, component, name}))
   const withShovels = (change: Change): Change => {

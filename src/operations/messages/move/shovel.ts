@@ -1,3 +1,4 @@
+import * as session from '../../../client/api/session/index.js'
 import * as shovels from '../../../client/api/shovels.js'
 import {clusterSupports} from '../../../client/api/versions.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
@@ -5,8 +6,10 @@ import {cachePerClient} from '../../../client/http/cache.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {HttpError, ignoreError, isTransient, LoginRefused, ToolError, UnknownOutcome} from '../../../lib/errors.js'
+import {omitFields} from '../../../lib/json.js'
 import {isDefined, poll} from '../../../lib/poll.js'
-import {fetchDepth, type QueueDepth, type ResourceRef} from '../../state/counts.js'
+import {findLocalShovelObstacle, hasAmqp10Clients} from '../../state/amqp10.js'
+import {fetchDepth, fetchMovableCount, type QueueDepth, type ResourceRef} from '../../state/counts.js'
 import {MoveInProgressError} from './errors.js'
 import type {ShovelOutcome, TemporaryRoute} from './route.js'
 
@@ -37,6 +40,8 @@ export interface ChunkOptions {
   signal?: AbortSignal | undefined
   /** Whether `signal` deletes the shovel, which can leave the messages in flight in both queues. */
   isCancellable?: boolean
+  /** Set if the virtual host of the source had AMQP 1.0 clients, which may have been disconnected since. */
+  hadAmqp10Clients?: boolean | undefined
 }
 
 /** Most shovels end within 100 ms. The delay grows so that polling a long-running one does not slow the broker. */
@@ -106,7 +111,7 @@ async function releaseName(client: HttpClient, chunk: ChunkOptions): Promise<voi
 
 async function runShovel(client: HttpClient, chunk: ChunkOptions): Promise<ShovelOutcome> {
   const shovel = {vhost: chunk.source.vhost, name: chunk.shovelName}
-  const definition = {...toShovelDefinition(chunk), 'reconnect-delay': (await mayReconnect(client)) ? 1 : 0}
+  const definition = {...(await planShovel(client, chunk)), 'reconnect-delay': (await mayReconnect(client)) ? 1 : 0}
   try {
     await shovels.start(client, shovel.vhost, shovel.name, definition)
   } catch (error) {
@@ -263,6 +268,27 @@ export async function waitForEarlierShovel(client: HttpClient, name: string, sou
 
 const showsConsumption = (before: QueueDepth, after: QueueDepth): boolean =>
   after.messages < before.messages || after.messages_unacknowledged !== before.messages_unacknowledged
+
+/**
+ * Only the protocol `local` leaves AMQP 1.0 messages intact. It does not serve other moves, because it always prefetches 1,000
+ * messages, needs an internal user, and duplicates messages across nodes at least as often (seen on 4.2.5).
+ */
+async function planShovel(client: HttpClient, chunk: ChunkOptions): Promise<shovels.ShovelDefinition> {
+  const {source, route, size} = chunk
+  const definition = toShovelDefinition(chunk)
+  const needsLocal = chunk.hadAmqp10Clients || (await hasAmqp10Clients(client, source.vhost))
+  if (!needsLocal || (await findLocalShovelObstacle(client))) return definition
+  const {name: username} = await session.whoami(client)
+  return {
+    ...omitFields(definition, ['src-prefetch-count']),
+    'src-protocol': 'local',
+    'src-uri': shovels.toLocalUri(source.vhost, username),
+    // For this protocol, the length of a queue includes unacknowledged messages, and that of a quorum queue is stale.
+    'src-delete-after': size === 'queue-length' ? await fetchMovableCount(client, source) : size,
+    'dest-protocol': 'local',
+    'dest-uri': shovels.toLocalUri(route.vhost, username),
+  }
+}
 
 const toShovelDefinition = ({
   source,

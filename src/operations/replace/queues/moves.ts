@@ -25,8 +25,9 @@ export async function moveMemberMessages(
     await moveBindings(client, {...tempQueue, kind: 'queue'}, item.name, listLastingNames(item.name))
   const route = await TemporaryRoute.toQueue(client, source, destination, `${tempQueue.name}-${direction}`)
   return withRouteCleanup(route, async () => {
+    const {hadAmqp10Clients} = item
     const initialDepth = await fetchDepth(client, source)
-    const chunk = {source, route, size: 'queue-length', initialDepth, signal} as const
+    const chunk = {source, route, size: 'queue-length', initialDepth, signal, hadAmqp10Clients} as const
     const {wasDisrupted} = await shovels.move(client.withGuard(untilWritten(guard)), chunk)
     if (direction === 'back' && queue?.type === 'quorum') onQuorumQueueFilled?.(item)
     if (wasDisrupted)

@@ -1,6 +1,6 @@
-import {describe, expect, it} from 'vitest'
+import {describe, expect, it, vi} from 'vitest'
 import {HttpClient} from '../../../../src/client/http/client.js'
-import {listAmqp10Notes} from '../../../../src/operations/state/amqp10.js'
+import {listAmqp10Vhosts} from '../../../../src/operations/state/amqp10.js'
 import {
   management,
   mockDisabledStatistics,
@@ -14,28 +14,30 @@ import {createSettings} from '../../../helpers/settings.js'
 
 mockNetwork()
 
-describe('listAmqp10Notes', () => {
-  const unknown = [expect.stringContaining('does not show whether the cluster has AMQP 1.0 clients')]
-  function listNotes(status: number, connections: object) {
+describe('listAmqp10Vhosts', () => {
+  const unknown = [expect.stringContaining('does not show whether there are AMQP 1.0 clients')]
+  async function listWarnings(status: number, connections: object) {
     mockOverview()
     management().get('/api/connections').query(true).reply(status, connections)
     const client = HttpClient.connect(createSettings(origin))
-    return listAmqp10Notes(client).finally(() => client.close())
+    const warn = vi.spyOn(client, 'warn')
+    expect(await listAmqp10Vhosts(client).finally(() => client.close())).toEqual([])
+    return warn.mock.calls.flat()
   }
 
   it('does not take a failed listing for one without such clients', async () => {
-    expect(await listNotes(500, {})).toEqual(unknown)
+    expect(await listWarnings(500, {})).toEqual(unknown)
   })
 
   it('does not take connections without statistics for AMQP 0-9-1 clients', async () => {
     mockWhoami(['administrator'])
     mockDisabledStatistics()
-    expect(await listNotes(200, [{vhost: '/'}])).toEqual(unknown)
+    expect(await listWarnings(200, [{vhost: '/'}])).toEqual(unknown)
   })
 
   it('ignores a connection that is too new to have statistics', async () => {
     mockWhoami(['administrator'])
     statisticsProbe().reply(200, [{name: 'rabbit@one', uptime: 60_000}])
-    expect(await listNotes(200, [{vhost: '/'}])).toEqual([])
+    expect(await listWarnings(200, [{vhost: '/'}])).toEqual([])
   })
 })
