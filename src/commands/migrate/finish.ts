@@ -1,10 +1,11 @@
+import * as Flags from '@oclif/core/flags'
 import {clusterFlags, MigrationCommand} from '../../cli/base/migration.js'
 import {ToolError} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
 import {formatApplication} from '../../model/application.js'
 import {countOf, describeOutage} from '../../model/queue_counts.js'
 import {removeLinks} from '../../operations/migrate/links.js'
-import {findNonEmptyQueue, listConnectedApplications} from '../../operations/migrate/progress.js'
+import {findDelayingExchange, findNonEmptyQueue, listConnectedApplications} from '../../operations/migrate/progress.js'
 import {fetchStoredLinks, listVhostsLinkedElsewhere} from '../../operations/migrate/stored_links.js'
 
 export default class Finish extends MigrationCommand<typeof Finish> {
@@ -16,7 +17,12 @@ export default class Finish extends MigrationCommand<typeof Finish> {
     differs: 'Nothing was removed, because the old cluster is still in use',
     partial: 'The old cluster came into use during cleanup, or a network partition may undo the cleanup',
   }
-  static override flags = clusterFlags
+  static override flags = {
+    ...clusterFlags,
+    'allow-data-loss': Flags.boolean({
+      summary: 'Finish even if streams or delayed message exchanges keep messages on the old cluster',
+    }),
+  }
   static override verifyWith = 'migrate status'
   static override effect = 'write' as const
 
@@ -39,7 +45,10 @@ export default class Finish extends MigrationCommand<typeof Finish> {
     for (const note of comparison.closingNotes) this.io.warn(`Note: ${note}.`)
     if (comparison.plan.changes.length > 0) await this.planRunner.print(comparison)
     const scope = explicitVhost === undefined ? '' : ` in vhost '${explicitVhost}'`
-    this.printConclusion(`Migration finished${scope}. ${old.name} has no messages and no clients${scope && ' there'}.`)
+    const messages = this.flags['allow-data-loss'] ? 'movable messages' : 'messages'
+    this.printConclusion(
+      `Migration finished${scope}. ${old.name} has no ${messages} and no clients${scope && ' there'}.`,
+    )
   }
 
   async #assertUnused() {
@@ -56,7 +65,18 @@ export default class Finish extends MigrationCommand<typeof Finish> {
         `vhost '${foreignVhost}' is prepared for a migration only on ${old.name}, so it may be migrating to another cluster: check --to, select another virtual host with --vhost, or run migrate start again`,
       )
     await this.#assertNoClients()
-    const nonEmpty = await findNonEmptyQueue(old.client, explicitVhost)
+    const isLossAllowed = this.flags['allow-data-loss']
+    // A message that becomes due goes to a queue, so the queues are counted afterwards.
+    const exchange = !isLossAllowed && (await findDelayingExchange(old.client, explicitVhost))
+    if (exchange)
+      throw this.#createRefusalError(
+        `exchange '${exchange.name}' in vhost '${exchange.vhost}' may still hold delayed messages on ${old.name}. Delete it there once they are due, or accept that with --allow-data-loss`,
+      )
+    const nonEmpty = await findNonEmptyQueue(old.client, explicitVhost, {countsStreams: !isLossAllowed})
+    if (nonEmpty?.type === 'stream')
+      throw this.#createRefusalError(
+        `the messages of stream '${nonEmpty.name}' in vhost '${nonEmpty.vhost}' would stay on ${old.name}. Delete it there once its consumers have read them, or accept that with --allow-data-loss`,
+      )
     if (nonEmpty) {
       const messages = countOf(nonEmpty)
       throw this.#createRefusalError(

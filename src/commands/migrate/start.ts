@@ -4,7 +4,7 @@ import {dataLossFlags, resolveConsent} from '../../cli/flags/data_loss.js'
 import {planFlags} from '../../cli/plans/plan_runner.js'
 import {listNamedVhosts} from '../../client/api/lookup.js'
 import * as vhosts from '../../client/api/vhosts/index.js'
-import {isPartialFailure, ProblemList, ToolError, UsageError} from '../../lib/errors.js'
+import {isPartialFailure, NothingChanged, ProblemList, ToolError, UsageError} from '../../lib/errors.js'
 import {mapConcurrently} from '../../lib/parallel.js'
 import {pluralize} from '../../lib/text.js'
 import type {Risk} from '../../model/risks/risk.js'
@@ -20,6 +20,7 @@ import {
 import {type MigrationStep, preflightOwnCredentials} from '../../operations/migrate/requirements.js'
 import {ensureShovelUser, removeShovelUsers} from '../../operations/migrate/shovel_users.js'
 import {fetchStoredLinks, type MigrationLink} from '../../operations/migrate/stored_links.js'
+import {describeAmqp10Loss, listAmqp10Vhosts} from '../../operations/state/amqp10.js'
 
 export default class Start extends MigrationCommand<typeof Start> {
   static override summary = 'Start a blue-green migration: copy definitions and connect the queues'
@@ -77,6 +78,18 @@ export default class Start extends MigrationCommand<typeof Start> {
         `shovel '${tlsLink.shovel}' in vhost '${tlsLink.vhost}' has TLS settings that the default address lacks: add --from-amqp.`,
         'differs',
       )
+    if (!this.flags['allow-data-loss']) await this.#assertNoAmqp10Clients()
+  }
+
+  /** A virtual host that is connected already is left to `migrate switch`, so that its shovels can be repaired. */
+  async #assertNoAmqp10Clients() {
+    const {old, client, explicitVhost, stored} = this
+    const names = await listAmqp10Vhosts(old.client, explicitVhost, client)
+    const vhost = names.find((name) => !stored.links.some((link) => link.vhost === name))
+    if (vhost === undefined) return
+    throw new NothingChanged(
+      `on ${old.name}, ${describeAmqp10Loss(vhost)}. Stop those clients once their queues are empty, and start them on the new cluster after migrate switch, or accept that with --allow-data-loss.`,
+    )
   }
 
   protected override banner() {

@@ -9,7 +9,9 @@ import {disableDefaultDeliveryLimit} from '../../operations/migrate/delivery_lim
 import {fetchStartedPredicate, isGradual, switchLinks, waitForLinks} from '../../operations/migrate/links.js'
 import {findSwitchRisks, listQueuePairs, type QueuePair} from '../../operations/migrate/queue_pairs.js'
 import {assertShovelsVisible, type MigrationStep} from '../../operations/migrate/requirements.js'
+import type {ClusterSide} from '../../operations/migrate/sides.js'
 import type {MigrationLink} from '../../operations/migrate/stored_links.js'
+import {describeAmqp10Loss, listAmqp10Vhosts} from '../../operations/state/amqp10.js'
 
 export default class Switch extends MigrationCommand<typeof Switch> {
   static override summary = 'Cut queues over to the new cluster, or roll back'
@@ -70,7 +72,9 @@ export default class Switch extends MigrationCommand<typeof Switch> {
         const pairs = await listQueuePairs(this.clients, flags.vhost)
         if (flags.gradual)
           assertConsumersMayOverlap(pairs.filter(({name}) => pending.some((link) => link.name === name)))
-        if (!flags['allow-data-loss']) this.#assertNoLoss(reversed, pairs)
+        if (flags['allow-data-loss'] || reversed.length === 0) return
+        this.#assertNoLoss(reversed, pairs)
+        await this.#assertNoAmqp10Clients(flags.rollback ? 'new' : 'old')
       })
       await awaitAll([this.old.client, client].map((cluster) => disableDefaultDeliveryLimit(cluster, [flags.vhost])))
       await switchLinks({...this.clients, new: client.withGuard(guard)}, flags.vhost, pending, active, flags.gradual)
@@ -106,6 +110,15 @@ export default class Switch extends MigrationCommand<typeof Switch> {
           'differs',
         )
     }
+  }
+
+  async #assertNoAmqp10Clients(from: ClusterSide) {
+    const [vhost] = await listAmqp10Vhosts(this.clients[from], this.flags.vhost)
+    if (vhost === undefined) return
+    throw new ToolError(
+      `nothing was switched: on the ${from} cluster, ${describeAmqp10Loss(vhost)}. Stop those clients once their queues are empty, or accept that with --allow-data-loss.`,
+      'differs',
+    )
   }
 
   #selectLinks(links: readonly MigrationLink[]): MigrationLink[] {

@@ -1,12 +1,14 @@
 import * as consumers from '../../client/api/consumers.js'
+import * as exchanges from '../../client/api/exchanges/index.js'
 import * as queues from '../../client/api/queues/index.js'
+import {countNodes} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {groupValues} from '../../lib/collections.js'
 import type {ClientApplication} from '../../model/application.js'
 import type {Queue} from '../../model/queue.js'
 import {type Count, countOf} from '../../model/queue_counts.js'
-import {keyOf} from '../../model/topology.js'
+import {type Exchange, keyOf} from '../../model/topology.js'
 import {listConnections, listExternalApplications} from '../state/clients.js'
 import type {ResourceRef} from '../state/counts.js'
 import type {ClusterClients} from './sides.js'
@@ -61,17 +63,34 @@ export async function listQueueUsage(
   })
 }
 
+/**
+ * Finds an exchange of the delayed message plugin that may hold messages. Each node keeps and counts its own, so in a
+ * cluster the count of the serving node proves nothing.
+ */
+export async function findDelayingExchange(client: HttpClient, vhost?: string): Promise<ResourceRef | undefined> {
+  const listed = await exchanges.list(client, vhost, ['vhost', 'name', 'type', 'messages_delayed'])
+  const isCounted = (await countNodes(client)) === 1
+  const mayHoldMessages = ({type, messages_delayed: count}: Exchange & {messages_delayed?: number}) =>
+    type === 'x-delayed-message' && !(isCounted && count === 0)
+  return listed.find(mayHoldMessages) as ResourceRef | undefined
+}
+
 /** The maximum age of the counts that a quorum queue reports. */
 const maxCountAgeMs = 10_000
 
 /**
- * Finds a queue that has messages or an unknown count, or returns `undefined`. Streams are ignored, since they keep
- * their messages. Checks again after 10 seconds if counts may be stale.
+ * Finds a queue that has messages or an unknown count, or returns `undefined`. Streams are ignored unless `countsStreams`
+ * is set, since they keep their messages. Checks again after 10 seconds if counts may be stale.
  */
-export async function findNonEmptyQueue(client: HttpClient, vhost?: string): Promise<Queue | undefined> {
+export async function findNonEmptyQueue(
+  client: HttpClient,
+  vhost?: string,
+  {countsStreams = false} = {},
+): Promise<Queue | undefined> {
+  const source = countsStreams ? 'statistics' : 'queue'
   for (let isLastAttempt = false; ; isLastAttempt = true) {
-    const allQueues = await queues.list(client, vhost, ['vhost', 'name', 'messages'], {source: 'queue'})
-    const candidates = allQueues.filter(({type}) => type !== 'stream')
+    const allQueues = await queues.list(client, vhost, ['vhost', 'name', 'messages'], {source})
+    const candidates = allQueues.filter(({type}) => type !== 'stream' || countsStreams)
     const nonEmpty = candidates.find((queue) => countOf(queue) !== 0)
     if (nonEmpty || isLastAttempt || !candidates.some(queues.hasStaleCounts)) return nonEmpty
     await client.waitFor('the message counts to refresh', () => clock.sleep(maxCountAgeMs))

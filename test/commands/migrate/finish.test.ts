@@ -74,6 +74,30 @@ describe('migrate finish', () => {
     mockClusters({blue, green: {'/api/parameters': parameters}})
     expect(await runMigrate('finish')).toMatchObject({exitCode: 2, stderr: `Error: nothing was removed: ${reason}.\n`})
   })
+
+  const delayed = {vhost: '/', name: 'later', type: 'x-delayed-message'}
+  const nodes = (count: number) => Array.from({length: count}, (_, at) => ({name: `rabbit@${at}`, running: true}))
+  it.each([
+    ['a stream with messages', {'/api/queues': [{vhost: '/', name: 'log', type: 'stream', messages: 1}]}, 2],
+    ['an empty stream', {'/api/queues': [{vhost: '/', name: 'log', type: 'stream', messages: 0}]}, 0],
+    ['delayed messages', {'/api/nodes': nodes(1), '/api/exchanges': [{...delayed, messages_delayed: 1}]}, 2],
+    ['no delayed messages', {'/api/nodes': nodes(1), '/api/exchanges': [{...delayed, messages_delayed: 0}]}, 0],
+    ['none on one of two nodes', {'/api/nodes': nodes(2), '/api/exchanges': [{...delayed, messages_delayed: 0}]}, 2],
+  ])('needs --allow-data-loss only if messages may stay behind: %s', async (_, blue, exitCode) => {
+    useFakeClock()
+    mockClusters({blue, green: {}})
+    const writes = recordWrites()
+    const outcome = await runMigrate('finish')
+    expect(outcome.exitCode, outcome.stderr).toBe(exitCode)
+    if (exitCode === 2) expect([outcome.stderr, writes.size]).toEqual([expect.stringContaining('Delete it there'), 0])
+    expect(await runMigrate('finish', '--allow-data-loss')).toMatchObject({exitCode: 0})
+  })
+
+  it('does not leave the messages of a queue behind, even with --allow-data-loss', async () => {
+    mockClusters({blue: {'/api/queues': [{vhost: '/', name: 'jobs', type: 'classic', messages: 1}]}, green: {}})
+    expect(await runMigrate('finish', '--allow-data-loss')).toMatchObject({exitCode: 2})
+  })
+
   it('removes nothing if a client connects while messages are counted', async () => {
     nock('http://blue:15672').get('/api/connections').query(true).reply(200, [], {vary: 'origin'})
     mockClusters({

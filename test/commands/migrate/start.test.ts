@@ -11,6 +11,20 @@ import {
 } from '../../helpers/migration.js'
 
 describe('migrate start', () => {
+  it.each([
+    [[], [], 2],
+    [['--allow-data-loss'], [], 0],
+    [[], [createMigrationShovel('a', 'old')], 0],
+  ])('with an AMQP 1.0 client and %j, refuses only to connect a new virtual host', async (flags, links, exitCode) => {
+    const common = {'/api/vhosts': [{name: '/'}]}
+    mockClusters({
+      blue: {...common, '/api/connections': [{name: 'one', vhost: '/', protocol: 'AMQP 1-0'}]},
+      green: {...common, '/api/parameters': links},
+    })
+    const outcome = await runMigrate('start', '--dry-run', ...flags)
+    expect(outcome).toMatchObject({exitCode, stderr: expect.stringContaining("vhost '/' has AMQP 1.0 clients")})
+  })
+
   it('connects the queues that both clusters have, and restarts no shovel that is up to date', async () => {
     const queues = ['a', 'b'].map((name) => ({
       vhost: '/',

@@ -44,6 +44,27 @@ describe('migrate switch', () => {
     request.done()
   })
 
+  it.each([
+    ['blue', 'old', [], 2],
+    ['blue', 'old', ['--allow-data-loss'], 0],
+    ['green', 'old', [], 0],
+    ['green', 'new', ['--rollback'], 2],
+  ] as const)(
+    'with an AMQP 1.0 client on %s, a queue active on the %s cluster and %j, exits with %i',
+    async (side, active, flags, exitCode) => {
+      const shovels = [{vhost: '/', name: 'rmqctl-migrate-a', state: 'running', node: 'n'}]
+      const clusters = {
+        blue: {},
+        green: {'/api/parameters': [createMigrationShovel('a', active)], '/api/shovels': shovels},
+      }
+      Object.assign(clusters[side], {'/api/vhosts/%2F/connections': [{name: 'one', vhost: '/', protocol: 'AMQP 1-0'}]})
+      mockClusters(clusters)
+      const writes = recordWrites()
+      const outcome = await runMigrate('switch', 'a', ...flags)
+      expect([outcome.exitCode, writes.size === 0], outcome.stderr).toEqual([exitCode, exitCode === 2])
+    },
+  )
+
   it('switches nothing while a queue lacks its lasting exchange', async () => {
     const queue = {vhost: '/', name: 'a', type: 'classic', arguments: {}, messages: 0}
     mockUnlinkedClusters({

@@ -9,11 +9,13 @@ import {describe, expect, it, onTestFinished} from 'vitest'
 import {callApi} from '../../helpers/broker/api.js'
 import type {Broker} from '../../helpers/broker/index.js'
 import {findFreePorts} from '../../helpers/broker/ports.js'
+import {openAmqp10} from '../../helpers/live/amqp10_client.js'
 import {GuideRunner, toOutputPattern} from '../../helpers/live/guide_runner.js'
 import {blue, configPath, green, runMigrate, useClusters} from '../../helpers/live/migration_clusters.js'
 import {encodeMqttConnect} from '../../helpers/live/mqtt_client.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
+import {isVersionAtLeast} from '../../helpers/live/version.js'
 import {pages} from '../../helpers/pages.js'
 
 const vhost = 'ä shop'
@@ -196,6 +198,39 @@ describe('migrate', {timeout: 600_000}, () => {
     expect(await runMigrate('switch', '-p', 'single', '--gradual', 'jobs')).toMatchObject({exitCode: 2})
     expect(await runMigrate('switch', '-p', 'single', 'jobs')).toMatchObject({exitCode: 0})
     expect(await runMigrate('finish', '-p', 'single')).toMatchObject({exitCode: 0})
+  })
+
+  it('does not finish while a stream has messages, which no shovel moves', async () => {
+    await createVhost(blue, 'streams')
+    for (const name of ['empty', 'log'])
+      await sendRequest(blue, 'PUT', `/queues/streams/${name}`, {durable: true, arguments: {'x-queue-type': 'stream'}})
+    await fillQueue(blue, 'streams', 'log', 3)
+    expect(await runMigrate('start', '-p', 'streams')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('finish', '-p', 'streams')).toMatchObject({
+      exitCode: 2,
+      text: expect.stringContaining("the messages of stream 'log' in vhost 'streams' would stay on blue"),
+    })
+    await sendRequest(blue, 'DELETE', '/queues/streams/log')
+    expect(await runMigrate('finish', '-p', 'streams')).toMatchObject({exitCode: 0})
+  })
+
+  it.runIf(isVersionAtLeast('4.0'))('neither starts nor switches a virtual host with an AMQP 1.0 client', async () => {
+    for (const name of ['modern', 'plain']) {
+      await createVhost(blue, name)
+      await sendRequest(blue, 'PUT', `/queues/${name}/jobs`, {durable: true})
+    }
+    const socket = await openAmqp10(blue.amqpPort, 'test', 'modern')
+    onTestFinished(() => void socket.destroy())
+    await expect
+      .poll(() => sendRequest(blue, 'GET', '/vhosts/modern/connections?columns=protocol'))
+      .toContainEqual({protocol: 'AMQP 1-0'})
+    const refusal = {exitCode: 2, text: expect.stringContaining("vhost 'modern' has AMQP 1.0 clients")}
+    expect(await runMigrate('start', '-p', 'modern')).toMatchObject(refusal)
+    expect((await callApi(green, 'GET', '/vhosts/modern')).status).toBe(404)
+    expect(await runMigrate('start', '-p', 'plain')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('start', '-p', 'modern', '--allow-data-loss')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('switch', '-p', 'modern', 'jobs')).toMatchObject(refusal)
+    expect(await runMigrate('switch', '-p', 'modern', 'jobs', '--allow-data-loss')).toMatchObject({exitCode: 0})
   })
 
   it('keeps messages that the other cluster refuses for a while', async () => {
