@@ -91,6 +91,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'cluster/rolling_restart/endpoints': ['4.2.5'],
   'cluster/rolling_restart/failures': ['4.2.5'],
   'cluster/rolling_restart/mnesia': ['3.13.7'],
+  'cluster/rolling_restart/publishers': ['3.10.8'],
   'cluster/rolling_restart/refusals': ['4.2.5'],
   'cluster/clustering_guide': ['3.10.8', '4.0.5'],
   // These choose their versions themselves.

@@ -55,7 +55,7 @@ export default class RollingRestart extends ApiCommand<typeof RollingRestart> {
       summary: 'After the upgrade, enable all stable feature flags, which cannot be undone',
     }),
     'allow-data-loss': Flags.boolean({
-      summary: 'Restart nodes even if transient messages and non-durable queues are lost',
+      summary: 'Restart nodes even if messages are lost, such as transient ones',
     }),
     timeout: Flags.integer({
       char: 't',

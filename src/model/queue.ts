@@ -55,7 +55,12 @@ export interface Queue {
   synchronised_slave_nodes?: string[]
   /** The number of messages copied so far. Present only while mirrors are synchronising. */
   sync_messages?: number
-  message_stats?: PollCounters & {publish?: number; disk_reads?: number; disk_writes?: number}
+  message_stats?: PollCounters & {
+    publish?: number
+    publish_details?: {avg_rate?: number}
+    disk_reads?: number
+    disk_writes?: number
+  }
 }
 
 /** The fields with the leader, members or mirrors of a queue. */

@@ -135,9 +135,28 @@ Notes:
       expect(cluster.events).toEqual([])
     })
 
-    it('warns that an old version drops publishes to non-replicated queues', async () => {
-      for (const host of ['mq1', 'mq2', 'mq3']) cluster.node(host).version = '3.12.13'
-      expect((await start('--dry-run')).stdout).toContain('can confirm and drop messages')
+    it.each([
+      ['3.12.13', 0.1, [], 2],
+      ['3.12.13', 0.1, ['--allow-data-loss'], 0],
+      ['3.12.13', 0, [], 0],
+      ['3.13.7', 0.1, [], 0],
+    ])(
+      'on %s, with %d publishes a second to a non-replicated queue and %j, exits with %i',
+      async (version, rate, flags, exitCode) => {
+        for (const node of cluster.nodes) node.version = version
+        cluster.addQueue('busy', 'classic', {message_stats: {publish_details: {avg_rate: rate}}})
+        const outcome = await start('--dry-run', ...flags)
+        expect(outcome.exitCode, outcome.stderr).toBe(exitCode)
+        expect(/'busy'.* can confirm and drop/.test(outcome.stdout)).toBe(version === '3.12.13' && rate > 0)
+      },
+    )
+
+    it('stops before a node of an old version whose non-replicated queue has got a publisher', async () => {
+      for (const node of cluster.nodes) node.version = '3.12.13'
+      const queue = cluster.addQueue('busy', 'classic', {node: 'rabbit@mq2'})
+      afterRestartOf('mq1', () => Object.assign(queue, {message_stats: {publish_details: {avg_rate: 1}}}))
+      expect(await restartAll()).toMatchObject({exitCode: 3, stderr: expect.stringContaining('stop its publishers')})
+      expect(listRestarts()).toEqual(['restart mq1'])
     })
 
     it('names the quorum queues of an old version and Khepri as having no visible lag', async () => {

@@ -1,4 +1,10 @@
+import {createRequest, indexByKey} from '../../client/api/queues/request.js'
+import {hasRates} from '../../client/api/statistics.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {supports} from '../../model/capabilities.js'
 import {type Count, countOf, describeMessages, isAvailable} from '../../model/queue_counts.js'
+import {keyOf} from '../../model/topology.js'
+import {listVersions, type NodeState} from './nodes.js'
 import {formatQueueName, hasSingleCopy, type ObservedQueue} from './queues.js'
 
 /** Messages that a restart would lose. */
@@ -13,6 +19,7 @@ const causeTexts = {
   'auto-delete': 'the queue is deleted when its last consumer disconnects',
   'not-durable': 'the queue is not durable',
   transient: 'transient messages are not recovered after a restart',
+  publishes: 'RabbitMQ before 3.13 can confirm and drop what is published to the queue while its node is down',
 } as const
 
 /**
@@ -29,6 +36,31 @@ export function listLosses(
 ): MessageLoss[] {
   if (stopping.length === 0) return []
   return queues.flatMap((queue) => findLoss(queue, nodeNames, stopping) ?? [])
+}
+
+/**
+ * Lists the durable queues on the `stopping` nodes that were published to in the last minute, if the broker may confirm and
+ * drop such messages while a node is down: `GET /api/queues`. Without message rates, any queue may have publishers.
+ */
+export async function listDroppedPublishes(
+  client: HttpClient,
+  queues: readonly ObservedQueue[],
+  states: readonly NodeState[],
+  stopping: readonly string[],
+): Promise<MessageLoss[]> {
+  const nodeNames = states.map(({name}) => name)
+  const isLasting = ({durable, exclusive, auto_delete}: ObservedQueue) => durable && !exclusive && !auto_delete
+  const exposed = queues.filter(
+    (queue) => isLasting(queue) && hasSingleCopy(queue, nodeNames) && stopping.includes(queue.node ?? ''),
+  )
+  if (exposed.length === 0 || supports(listVersions(states), 'bindingsOfDownQueues')) return []
+  const columns = ['vhost', 'name', 'message_stats.publish_details.avg_rate']
+  const rates =
+    (await hasRates(client)) &&
+    indexByKey(await createRequest(client, '/queues')(columns, {msg_rates_age: '60', msg_rates_incr: '5'}))
+  return exposed
+    .filter((queue) => !rates || rates.get(keyOf(queue))?.message_stats?.publish_details?.avg_rate)
+    .map((queue) => ({queue, messages: 'unknown', cause: 'publishes'}))
 }
 
 function findLoss(
@@ -77,3 +109,7 @@ export function hasOutdatedStatistics(queue: ObservedQueue): boolean {
 /** Says, as a clause, how many messages a queue would lose in the rolling restart, and why. */
 export const describeLoss = ({queue, messages, cause}: MessageLoss): string =>
   `${formatQueueName(queue)} on ${queue.node} would lose ${describeMessages(messages)}, because ${causeTexts[cause]}`
+
+/** Like `describeLoss`, with the ways to proceed. */
+export const describeRefusedLoss = (loss: MessageLoss): string =>
+  `${describeLoss(loss)}: ${loss.cause === 'publishes' ? 'stop its publishers and wait a minute' : 'move them'}, or add --allow-data-loss`

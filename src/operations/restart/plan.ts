@@ -1,7 +1,6 @@
 import {createHash} from 'node:crypto'
 import * as features from '../../client/api/features.js'
 import * as overview from '../../client/api/overview.js'
-import {treatsDownQueuesAsMissing} from '../../client/api/queues/single.js'
 import {statisticsDelayMs} from '../../client/data_sources.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
@@ -25,7 +24,7 @@ import {
   type Progress,
   type StoredRestartJournal,
 } from './journal.js'
-import {hasOutdatedStatistics, listLosses, type MessageLoss} from './losses.js'
+import {hasOutdatedStatistics, listDroppedPublishes, listLosses, type MessageLoss} from './losses.js'
 import {fetchNodeStates, listClusterProblems, listVersions, type NodeCommands, type NodeState} from './nodes.js'
 import {fetchObservedQueues, hasSingleCopy, type ObservedQueue} from './queues.js'
 import {listQuorumRisks} from './replicas.js'
@@ -73,8 +72,6 @@ export interface RestartPlan {
   apiNode: string | undefined
   /** The non-exclusive classic queues without mirrors on the nodes that are to be restarted. */
   singleCopyQueues: ObservedQueue[]
-  /** Whether the broker may confirm and drop messages for `singleCopyQueues` while they are unavailable. */
-  dropsPublishes: boolean
   losses: MessageLoss[]
   /** The replicated components, such as `streams`, for which the API does not show whether a restarted node has caught up. */
   withUnknownLag: string[]
@@ -120,8 +117,10 @@ export async function planRestart(client: HttpClient, options: RestartOptions): 
     singleCopyQueues: queues.filter(
       (queue) => hasSingleCopy(queue, nodeNames) && !queue.exclusive && pendingNames.includes(queue.node ?? ''),
     ),
-    dropsPublishes: await treatsDownQueuesAsMissing(client),
-    losses: listLosses(queues, nodeNames, pendingNames),
+    losses: [
+      ...listLosses(queues, nodeNames, pendingNames),
+      ...(await listDroppedPublishes(client, queues, states, pendingNames)),
+    ],
     withUnknownLag: listUnknownLag(states, queues, usesKhepri),
     refusals: [
       ...(await listUnknownFormats(client)),

@@ -6,7 +6,7 @@ import {formatDuration} from '../../lib/numbers.js'
 import {describeOutage, isAvailable} from '../../model/queue_counts.js'
 import {matchesTarget} from '../diagnostics/upgrade/versions.js'
 import type {CurrentNode} from './journal.js'
-import {describeLoss, hasOutdatedStatistics, listLosses} from './losses.js'
+import {describeLoss, describeRefusedLoss, hasOutdatedStatistics, listDroppedPublishes, listLosses} from './losses.js'
 import {
   describeOutOfService,
   fetchNodeStates,
@@ -48,8 +48,8 @@ export function canStop(name: string, {allowsLoss}: RestartOptions, current: Cur
     const losses = allowsLoss ? [] : listLosses(queues, nodeNames, [name])
     // Consumers may yet take the messages, and the statistics may be outdated. Nothing else changes by itself.
     const lasting = losses.filter(({queue}) => queue.statistics.consumers === 0 && !hasOutdatedStatistics(queue))
-    if (lasting.length > 0)
-      throw new StepFailed(`${summarize(lasting.map(describeLoss))}: move them, or add --allow-data-loss`)
+    if (!allowsLoss) lasting.push(...(await listDroppedPublishes(client, queues, states, [name])))
+    if (lasting.length > 0) throw new StepFailed(summarize(lasting.map(describeRefusedLoss)))
     const risks = listQuorumRisks(queues, (_, node) => nodeNames.includes(node))
     if (risks.length > 0) throw new StepFailed(summarize(risks))
     const blockers = [...(await replicas.listLagging(client, states, queues)), ...losses.map(describeLoss)]

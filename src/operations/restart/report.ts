@@ -4,7 +4,7 @@ import {formatApproximateDuration, formatDuration} from '../../lib/numbers.js'
 import {formatList, pluralize} from '../../lib/text.js'
 import {sortVersions} from '../../model/capabilities.js'
 import {findingToJson, formatCommand, formatFindingSentence} from '../diagnostics/text.js'
-import {describeLoss} from './losses.js'
+import {describeLoss, describeRefusedLoss} from './losses.js'
 import type {PlannedNode, RestartOptions, RestartPlan} from './plan.js'
 import type {ObservedQueue} from './queues.js'
 import type {RestartResult} from './restart.js'
@@ -20,7 +20,7 @@ export const listRefusals = (plan: RestartPlan, {allowsLoss}: RestartOptions): s
     const advice = finding.command ? ` (${formatCommand(finding.command)})` : ''
     return `${formatFindingSentence(finding)}${advice}`
   }),
-  ...(allowsLoss ? [] : plan.losses.map((loss) => `${describeLoss(loss)}: move them, or add --allow-data-loss`)),
+  ...(allowsLoss ? [] : plan.losses.map(describeRefusedLoss)),
 ]
 
 /** Formats a plan: the order of the nodes, what clients will notice, and what prevents the restart. */
@@ -66,14 +66,8 @@ const formatQueuesByNode = (queues: readonly ObservedQueue[]): string[] =>
     })
     .sort()
 
-function listNotes(
-  {nodes, withUnknownLag, dropsPublishes, singleCopyQueues}: RestartPlan,
-  {enablesFeatureFlags}: RestartOptions,
-): string[] {
+function listNotes({nodes, withUnknownLag}: RestartPlan, {enablesFeatureFlags}: RestartOptions): string[] {
   return [
-    dropsPublishes &&
-      singleCopyQueues.length > 0 &&
-      'Before 3.13, RabbitMQ can confirm and drop messages for a non-replicated queue whose node is down: stop its publishers first.',
     withUnknownLag.length > 0 &&
       `The API shows no replication lag for ${formatList(withUnknownLag)}. rmqctl relies on membership, the quorum check and a settling time of ${formatDuration(settlingTimeMs)}.`,
     nodes.some(({commands}) => !commands.drain) && 'Nodes are not drained before they stop, because --via is not set.',
