@@ -1,4 +1,5 @@
 import {beforeEach, describe, expect, it} from 'vitest'
+import {useFakeClock} from '../helpers/clock.js'
 import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
 
@@ -23,6 +24,20 @@ describe('declare_binding', () => {
     })
     expect(await declare()).toMatchObject({exitCode: 0, stdout: expect.stringContaining('already exists')})
     expect(broker.writes).toEqual(['POST /bindings/e/events/q/orders'])
+    expect(broker.bindings).toMatchObject([{routing_key: 'paid'}])
+  })
+
+  it.each([
+    ['topic', '4.2.5', 3],
+    ['topic', '4.3.0', 0],
+    ['direct', '4.2.5', 0],
+  ])('after an interrupted request for a %s exchange on %s, exits with %i', async (type, version, exitCode) => {
+    useFakeClock()
+    Object.assign(broker, {version}).addExchange('events', type)
+    broker.once(/^POST \/bindings/, () => [502])
+    expect(await run('declare_binding', 'events', 'orders', '--routing-key', 'paid', '--retries', '1')).toMatchObject({
+      exitCode,
+    })
     expect(broker.bindings).toMatchObject([{routing_key: 'paid'}])
   })
 

@@ -9,7 +9,7 @@ import {path} from '../../client/http/path.js'
 import {withNullsAsText} from '../../client/table_values.js'
 import type {JsonObject} from '../../lib/json.js'
 import {listItemFeatures} from '../../model/required_features.js'
-import {warnIfInterrupted} from '../../operations/state/topic_bindings.js'
+import {reportIfInterrupted} from '../../operations/state/topic_bindings.js'
 import {type AdminRequestBody, expandPathTemplate, parseArgs, withQueueType} from './args.js'
 import {exportDefinitions, importDefinitions} from './definitions.js'
 import {AdminUsageError} from './errors.js'
@@ -112,7 +112,7 @@ async function declare(session: AdminSession, args: readonly string[]): Promise<
 
 function declareBinding(client: HttpClient, path: string, body: AdminRequestBody): Promise<void> {
   const binding = {vhost: String(body.vhost), source: String(body.source), routing_key: String(body.routing_key)}
-  return warnIfInterrupted(client, binding, (outcomeIfLost) => client.post(path, body, {outcomeIfLost}))
+  return reportIfInterrupted(client, binding, (outcomeIfLost) => client.post(path, body, {outcomeIfLost}))
 }
 
 /** A PUT to an existing virtual host would erase its description and tags. */

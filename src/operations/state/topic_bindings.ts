@@ -3,6 +3,7 @@ import * as bulk from '../../client/api/definitions/bulk.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
 import {usesMnesia} from '../../client/api/features.js'
 import * as session from '../../client/api/session/index.js'
+import {nodeSupports} from '../../client/api/versions.js'
 import {cachePerClient} from '../../client/http/cache.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {ChangeOutcome} from '../../client/http/unknown_outcomes.js'
@@ -57,40 +58,39 @@ export async function importTopicBindings(client: HttpClient, bindings: readonly
 const lookupTimeoutMs = 2000
 
 /**
- * Runs `send`, which creates a binding, and warns if an interruption may have left a topic binding that routes nothing.
+ * Runs `send`, which creates a binding, and reports if an interruption may have left a topic binding that routes nothing.
  * An import is not always an option: it needs the administrator tag, and ignores the user's permissions.
  *
  * @param send must pass `outcomeIfLost` as an option of its request
+ * @throws ToolError (3) if `send` has succeeded after such an interruption. If it has failed, that is only a warning.
  */
-export async function warnIfInterrupted(
+export async function reportIfInterrupted(
   client: HttpClient,
   {vhost, source, routing_key: key}: Pick<BindingIdentity, 'vhost' | 'source' | 'routing_key'>,
   send: (outcomeIfLost: () => Promise<ChangeOutcome>) => Promise<unknown>,
 ): Promise<void> {
   let wasInterrupted = false
-  try {
-    await send(async () => {
-      wasInterrupted = true
-      return 'undone'
-    })
-  } catch (error) {
+  const mayBeBroken = async () =>
+    wasInterrupted && !(await isStoredAtomically(client, vhost, source).catch(ignoreError(ToolError)))
+  const advice = `check that '${source}' in vhost '${vhost}' routes the key '${key}': with Mnesia, an interrupted request can leave a topic binding that is listed, but does not route. To repair it, delete all bindings of that exchange and key, and declare them again.`
+  await send(async () => {
+    wasInterrupted = true
+    return 'undone'
+  }).catch(async (error) => {
     wasInterrupted ||= error instanceof UnknownOutcome
+    if (await mayBeBroken()) client.warn(advice)
     throw error
-  } finally {
-    if (wasInterrupted && !(await isStoredAtomically(client, vhost, source).catch(ignoreError(ToolError))))
-      client.warn(
-        `check that '${source}' in vhost '${vhost}' routes the key '${key}': with Mnesia, an interrupted request can leave a topic binding that is listed, but does not route.`,
-      )
-  }
+  })
+  if (await mayBeBroken()) throw new ToolError(`the binding was declared, but ${advice}`, 'partial')
 }
 
-/** Creates a binding with `POST /api/bindings`, and warns if an interruption may have broken it. */
+/** Creates a binding with `POST /api/bindings`. @throws ToolError (3) if an interruption may have broken it */
 export const createWithoutImport = (client: HttpClient, binding: BindingIdentity): Promise<void> =>
-  warnIfInterrupted(client, binding, (outcomeIfLost) => create(client, binding, outcomeIfLost))
+  reportIfInterrupted(client, binding, (outcomeIfLost) => create(client, binding, outcomeIfLost))
 
-/** Non-administrators cannot see the metadata store, and so get false for every topic exchange. */
+/** A user who cannot see the metadata store gets false for every topic exchange, if the version has Mnesia. */
 async function isStoredAtomically(client: HttpClient, vhost: string, exchange: string): Promise<boolean> {
   const reader = client.withResponseTimeout(lookupTimeoutMs)
   if ((await exchanges.find(reader, vhost, exchange))?.type !== 'topic') return true
-  return session.isAdministrator(await session.whoami(reader)) && !(await usesMnesia(reader))
+  return !(await nodeSupports(reader, 'mnesia')) || !(await usesMnesia(reader))
 }

@@ -104,7 +104,7 @@ it('trace_tail refuses an administrator who may not read the exchange, although 
 
 describe('after the response to a single binding was lost,', () => {
   const vhost = 'lost'
-  const warning = `Warning: check that 'amq.topic' in vhost '${vhost}' routes the key`
+  const advice = `check that 'amq.topic' in vhost '${vhost}' routes the key`
   const tenant = {RMQCTL_USERNAME: 'tenant', RMQCTL_PASSWORD: 's3cret'}
   beforeAll(async () => {
     await sendRequest(first, 'PUT', '/users/tenant', {password: tenant.RMQCTL_PASSWORD, tags: 'management'})
@@ -136,28 +136,28 @@ describe('after the response to a single binding was lost,', () => {
     key,
   ]
 
-  it('declare_binding warns of a topic binding only with Mnesia', async () => {
+  it('declare_binding exits with 3 for a topic binding only with Mnesia', async () => {
     const flags: {name: string; state: string}[] = await sendRequest(first, 'GET', '/feature-flags')
     const hasKhepri = flags.some(({name, state}) => name === 'khepri_db' && state === 'enabled')
     const {exitCode, stderr} = await runWithLostResponse(declare('amq.topic', 'a'))
-    expect([exitCode, stderr.includes(warning)], stderr).toEqual([0, !hasKhepri])
+    expect([exitCode, stderr.includes(advice)], stderr).toEqual(hasKhepri ? [0, false] : [3, true])
   })
 
-  it('apply warns a user who can neither import nor see the metadata store', async () => {
+  it('apply exits with 3 for a user who can neither import nor see the metadata store', async () => {
     const bindings = [{vhost, source: 'amq.topic', destination: 'orders', routing_key: 'c'}]
     const outcome = await runWithLostResponse(['apply', writeDefinitionsFile(JSON.stringify({bindings}))], tenant)
-    expect(outcome).toMatchObject({exitCode: 0, stderr: expect.stringContaining(warning)})
+    expect([outcome.exitCode, outcome.stdout + outcome.stderr]).toEqual([3, expect.stringContaining(advice)])
   })
 
-  it('trace_tail warns such a user too', async () => {
+  it('trace_tail stops for such a user too', async () => {
     const args = ['trace_tail', '-p', vhost, '--exchange', 'amq.topic:f', '--timeout', '1']
     const outcome = await runWithLostResponse(args, tenant)
-    expect(outcome).toMatchObject({exitCode: 0, stderr: expect.stringContaining(warning)})
+    expect(outcome).toMatchObject({exitCode: 3, stderr: expect.stringContaining(advice)})
   })
 
   it('declare_binding also warns if it fails', async () => {
     const outcome = await runWithLostResponse([...declare('amq.topic', 'd'), '--retries', '0'], tenant)
-    expect(outcome).toMatchObject({exitCode: 69, stderr: expect.stringContaining(warning)})
+    expect(outcome).toMatchObject({exitCode: 69, stderr: expect.stringContaining(`Warning: ${advice}`)})
   })
 
   it('declare_binding does not warn of a direct binding', async () => {
