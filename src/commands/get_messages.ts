@@ -25,7 +25,7 @@ import {
   selectExceeded,
   withPeeks,
 } from '../operations/messages/peek.js'
-import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
+import {findAmqp10BackupLoss} from '../operations/state/amqp10.js'
 import {fetchFreshDepth} from '../operations/state/counts.js'
 import {warnOfDelayed} from '../operations/state/delayed_messages.js'
 import {assertDeadLettersArrive} from '../operations/state/risks.js'
@@ -253,7 +253,8 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   async #drain(client: HttpClient, ackMode: 'remove' | 'reject', reading: Reading): Promise<number | undefined> {
     const {vhost, 'allow-data-loss': isLossAllowed} = this.flags
     const isBackup = ackMode === 'remove' && this.#format.startsWith('json') && !isLossAllowed
-    if (isBackup) await warnOfAmqp10Clients(this.client, vhost)
+    const amqp10Loss = isBackup && (await findAmqp10BackupLoss(this.client, vhost))
+    if (amqp10Loss) this.warn(`${amqp10Loss}.`)
     const remainingCount = await backUpMessages(client, this.context, {
       vhost,
       name: this.args.queue,

@@ -18,7 +18,7 @@ import {moveRequirements, sortingRequirements} from '../operations/messages/move
 import {findShortfall, summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source.js'
 import {moveToQueue} from '../operations/messages/move/to_queue.js'
-import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
+import {assertKeepsAmqp10Messages} from '../operations/state/amqp10.js'
 import type {ResourceRef} from '../operations/state/counts.js'
 
 export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> {
@@ -117,10 +117,10 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
     if (filter && ready > 0 && !isLossAllowed) await assertSelectsHeaders(filter, backlog)
     const selected = filter && ready > 0 ? await countSelected(filter, backlog, ready) : ready
     const total = selected === 0 ? 0 : ready
-    if (total > 0) await warnOfAmqp10Clients(this.client, source.vhost)
-    else if (!this.isDryRun) await assertNoOtherMove(this.client, source)
+    if (total === 0 && !this.isDryRun) await assertNoOtherMove(this.client, source)
     return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
       const request = {source, total, backlog, filter, selected, routingKey, isLossAllowed}
+      await assertKeepsAmqp10Messages(client, request)
       const destination = await fetchMoveDestination(client, destinationRef, request)
       const move = () => moveToQueue(client, this.io, {...request, destination, signal: cancellation.signal})
       if (this.isDryRun) {

@@ -14,7 +14,7 @@ import {sortingRequirements} from '../operations/messages/move/move.js'
 import {type Doubts, previewRequeue, requeueMessages} from '../operations/messages/move/requeue.js'
 import {findShortfall, summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source.js'
-import {warnOfAmqp10Clients} from '../operations/state/amqp10.js'
+import {assertKeepsAmqp10Messages} from '../operations/state/amqp10.js'
 import {confirm} from '../output/prompt.js'
 
 export default class RequeueMessages extends MultiStepCommand<typeof RequeueMessages> {
@@ -86,17 +86,17 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
 
   /** Returns an error if wanted messages remain in `source`, or if --header selects none. */
   async #requeue(source: MoveSource) {
-    const {vhost, count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed, yes} = this.flags
+    const {count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed, yes} = this.flags
     const filter = this.#filter
     const backlog = await countBacklog(this.client, this.context, source, count)
     const total = Math.min(backlog.messages_ready, count)
     if (filter && total > 0 && !isLossAllowed) await assertSelectsHeaders(filter, backlog)
-    if (total > 0) await warnOfAmqp10Clients(this.client, vhost)
-    else if (!this.isDryRun) await assertNoOtherMove(this.client, source)
+    if (total === 0 && !this.isDryRun) await assertNoOtherMove(this.client, source)
     return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
       const {signal} = cancellation
       const confirm = yes ? undefined : (doubts: Doubts) => this.#confirm(doubts, signal)
       const options = {source, total, backlog, filter, signal, isLossAllowed, confirm}
+      await assertKeepsAmqp10Messages(client, options)
       if (this.isDryRun) return this.#printPreview(await previewRequeue(client, this.context, options), total, backlog)
       const outcome = await requeueMessages(client, this.context, options)
       const {result, requeued, unmatched} = outcome

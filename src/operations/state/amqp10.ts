@@ -70,8 +70,3 @@ export async function assertKeepsAmqp10Messages(
     'differs',
   )
 }
-
-/** Warns if a virtual host has AMQP 1.0 clients. */
-export async function warnOfAmqp10Clients(client: HttpClient, vhost: string): Promise<void> {
-  if (await hasAmqp10Clients(client, vhost)) client.warn(`${describeAmqp10Loss(vhost)}.`)
-}

@@ -2,8 +2,9 @@ import {describe, expect, onTestFinished} from 'vitest'
 
 import {callApi} from '../../helpers/broker/api.js'
 import * as amqp10 from '../../helpers/live/amqp10_client.js'
+import {runUntil} from '../../helpers/live/interruptions.js'
 import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue, publishBinaryId} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueue, publishBinaryId, rejectAll} from '../../helpers/live/queue_messages.js'
 import {sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.js'
@@ -79,53 +80,158 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
       .poll(() => sendRequest(broker, 'GET', `/vhosts/${segment}/connections?columns=protocol`))
       .toContainEqual({protocol: 'AMQP 1-0'})
 
-  it.for([
-    {section: 'data', body: [encodeDescriptor(0x75), encodeBinary('a body')], alsoKept: []},
-    {section: 'amqp-value', body: [encodeDescriptor(0x77), encodeString('a body')], alsoKept: ['footer']},
-  ])('keep only some fields in a move, and a body of the type $section', async (test, {isolatedVhost}) => {
-    const {vhost, rmqctl, declare} = isolatedVhost
-    const body = Buffer.concat(test.body)
-    await Promise.all(['kept', 'from', 'to'].map((name) => declare(name)))
-    for (const queue of ['kept', 'from'])
-      await amqp10.sendAmqp10(await connect(vhost), `/queues/${queue}`, encodeMessage(body))
-    await waitForClient(isolatedVhost.segment)
+  const hasLocalShovels = isVersionAtLeast('4.2.1')
+  const dataBody = Buffer.concat([encodeDescriptor(0x75), encodeBinary('a body')])
+  const send = async (vhost: string, queue: string, message: Buffer[]) =>
+    amqp10.sendAmqp10(await connect(vhost), `/queues/${queue}`, message)
+  async function sendAndLeave(vhost: string, queue: string, message: Buffer[]) {
+    const segment = encodeURIComponent(vhost)
+    const socket = await connect(vhost)
+    await amqp10.sendAmqp10(socket, `/queues/${queue}`, message)
+    await waitForMessage(segment, queue)
+    await waitForClient(segment)
+    socket.destroy()
+    await waitForNoClient(segment)
+  }
+  const waitForNoClient = (segment: string) =>
+    expect.poll(() => sendRequest(broker, 'GET', `/vhosts/${segment}/connections`)).toEqual([])
+  const waitForMessage = (segment: string, queue: string) =>
+    expect
+      .poll(() => sendRequest(broker, 'GET', `/queues/${segment}/${queue}?disable_stats=true&enable_queue_totals=true`))
+      .toMatchObject({messages: 1})
+  const receive = async (vhost: string, queue: string) => amqp10.receiveAmqp10(await connect(vhost), `/queues/${queue}`)
+  const listFound = (message: Buffer, values: Record<string, Buffer>) =>
+    Object.entries(values).flatMap(([name, value]) => (message.includes(value) ? [name] : []))
+  const expectIntact = async (vhost: string, queue: string) =>
+    expect(listFound(await receive(vhost, queue), fields)).toEqual(Object.keys(fields))
 
-    const {stdout, stderr} = await rmqctl('move_messages', 'from', 'to')
-    expect(stdout).toBe('1 message moved\n')
-    expect(stderr).toContain(`vhost '${vhost}' has AMQP 1.0 clients`)
-    const receive = async (queue: string) => amqp10.receiveAmqp10(await connect(vhost), `/queues/${queue}`)
-    const listFound = (message: Buffer, values: Record<string, Buffer>) =>
-      Object.entries(values).flatMap(([name, value]) => (message.includes(value) ? [name] : []))
-    expect(listFound(await receive('kept'), {body, ...fields})).toEqual(['body', ...Object.keys(fields)])
-    const moved = await receive('to')
-    const unconverted = broker.version === '4.0.5' ? ['replyTo'] : []
-    const kept = ['body', 'annotation', ...unconverted, 'correlationId', 'contentType', 'groupId', 'stringProperty']
-    expect(listFound(moved, {body, ...fields})).toEqual([...kept, ...test.alsoKept])
-    expect(listFound(moved, convertedFields)).toEqual(
-      Object.keys(convertedFields).filter((name) => !unconverted.includes(name)),
-    )
+  describe.runIf(hasLocalShovels)('from 4.2.1 on', () => {
+    const numbers = Array.from({length: 1200}, (_, index) => `${index}`)
+
+    it.for([
+      {type: 'quorum', args: ['move_messages', 'from', 'to'], destination: 'to'},
+      {
+        type: 'classic',
+        args: ['move_messages', 'from', 'to', '--header', 'stringProperty=a string'],
+        destination: 'to',
+      },
+      {type: 'classic', args: ['convert_queues', '--yes', '--ignore-clients', 'from'], destination: 'from'},
+    ])('arrive intact with $args', async ({type, args, destination}, {isolatedVhost}) => {
+      const {vhost, segment, rmqctl, declare} = isolatedVhost
+      await Promise.all([declare('from', '--type', type), declare('to')])
+      await send(vhost, 'from', encodeMessage(dataBody))
+      await waitForClient(segment)
+      await fillQueue(broker, vhost, 'from', numbers.length, {headers: {stringProperty: 'a string'}})
+      const {exitCode, stderr} = await rmqctl(...args)
+      expect([exitCode, stderr.includes('AMQP 1.0')], stderr).toEqual([0, false])
+      await expectIntact(vhost, destination)
+      expect(await drainQueue(broker, vhost, destination)).toEqual(numbers)
+    })
+
+    it('arrive intact with requeue_messages by a policymaker, where guest has no permissions', async ({
+      isolatedVhost,
+    }) => {
+      const {vhost, segment, declare} = isolatedVhost
+      const deadLettering = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead'}
+      await sendRequest(broker, 'PUT', `/queues/${segment}/work`, {durable: true, arguments: deadLettering})
+      await declare('dead')
+      await send(vhost, 'work', encodeMessage(dataBody))
+      await waitForClient(segment)
+      await rejectAll(broker, vhost, 'work', 1)
+      await waitForMessage(segment, 'dead')
+      const env = {RMQCTL_USERNAME: 'ö p@s/1', RMQCTL_PASSWORD: 's3cret'}
+      const user = encodeURIComponent(env.RMQCTL_USERNAME)
+      const all = {configure: '.*', write: '.*', read: '.*'}
+      await sendRequest(broker, 'PUT', `/users/${user}`, {password: 's3cret', tags: 'policymaker,monitoring'})
+      onTestFinished(() => sendRequest(broker, 'DELETE', `/users/${user}`))
+      await sendRequest(broker, 'PUT', `/permissions/${segment}/${user}`, all)
+      await sendRequest(broker, 'DELETE', `/permissions/${segment}/guest`)
+      const args = ['requeue_messages', '-p', vhost, '--yes', 'dead']
+      const {exitCode, stderr} = await runRmqctl(broker, args, {...asRmqctl, env})
+      expect(exitCode, stderr).toBe(0)
+      await sendRequest(broker, 'PUT', `/permissions/${segment}/guest`, all)
+      await expectIntact(vhost, 'work')
+    })
+
+    it('arrive intact, even with a UUID, if a conversion is resumed after their client has gone', async ({
+      isolatedVhost,
+    }) => {
+      const {vhost, segment, rmqctl, declare} = isolatedVhost
+      await declare('q')
+      const socket = await connect(vhost)
+      await amqp10.sendAmqp10(socket, '/queues/q', messageWithUuid)
+      await waitForClient(segment)
+      await runUntil(
+        broker,
+        ['convert_queues', '-p', vhost, '--yes', '--ignore-clients', 'q'],
+        /^DELETE \/api\/queues\/[^/]+\/q\?/,
+        (kill) => kill(),
+      )
+      socket.destroy()
+      await waitForNoClient(segment)
+      const {exitCode, stderr} = await rmqctl('convert_queues', '--yes', 'q')
+      expect(exitCode, stderr).toBe(0)
+      expect((await receive(vhost, 'q')).includes(uuid)).toBe(true)
+    })
   })
 
-  it('are the subject of a warning in the plan of a conversion, and in a backup', async ({isolatedVhost}) => {
+  it.skipIf(hasLocalShovels)('are neither moved nor converted before 4.2.1', async ({isolatedVhost}) => {
+    const {vhost, segment, rmqctl, declare} = isolatedVhost
+    await Promise.all([declare('from'), declare('to')])
+    await fillQueue(broker, vhost, 'from', 1)
+    expect(await rmqctl('convert_queues', '--dry-run', 'from')).toMatchObject({exitCode: 0})
+    expect(await rmqctl('move_messages', 'from', 'to')).toMatchObject({exitCode: 0})
+    await send(vhost, 'from', encodeMessage(dataBody))
+    await waitForClient(segment)
+    for (const args of [
+      ['move_messages', 'from', 'to'],
+      ['requeue_messages', 'from'],
+      ['convert_queues', '--yes', '--ignore-clients', 'from'],
+    ])
+      expect(await rmqctl(...args)).toMatchObject({exitCode: 2, stderr: expect.stringContaining('AMQP 1.0 clients')})
+    await expectIntact(vhost, 'from')
+  })
+
+  it.for([
+    {section: 'data', body: [dataBody], alsoKept: []},
+    {section: 'amqp-value', body: [encodeDescriptor(0x77), encodeString('a body')], alsoKept: ['footer']},
+  ])(
+    'keep only some fields in a move after their client has gone, and a body of the type $section',
+    async (test, {isolatedVhost}) => {
+      const {vhost, rmqctl, declare} = isolatedVhost
+      const body = Buffer.concat(test.body)
+      await Promise.all(['from', 'to'].map((name) => declare(name)))
+      await sendAndLeave(vhost, 'from', encodeMessage(body))
+      expect(await rmqctl('move_messages', 'from', 'to')).toMatchObject({stdout: '1 message moved\n'})
+      const moved = await receive(vhost, 'to')
+      const unconverted = broker.version === '4.0.5' ? ['replyTo'] : []
+      const kept = ['body', 'annotation', ...unconverted, 'correlationId', 'contentType', 'groupId', 'stringProperty']
+      expect(listFound(moved, {body, ...fields})).toEqual([...kept, ...test.alsoKept])
+      expect(listFound(moved, convertedFields)).toEqual(
+        Object.keys(convertedFields).filter((name) => !unconverted.includes(name)),
+      )
+    },
+  )
+
+  it('are the subject of a warning in a backup', async ({isolatedVhost}) => {
     const {vhost, segment, rmqctl, declare} = isolatedVhost
     await declare('q')
-    const plan = async () => (await rmqctl('convert_queues', '--dry-run', 'q')).stderr
-    expect(await plan()).not.toContain('AMQP 1.0')
     await connect(vhost)
     await waitForClient(segment)
-    expect(await plan()).toContain(`vhost '${vhost}' has AMQP 1.0 clients`)
     const backup = await rmqctl('get_messages', '--remove', '--formatter', 'json_stream', 'q')
     expect(backup.stderr).toContain(`vhost '${vhost}' has AMQP 1.0 clients`)
   })
 
-  it('stop a move if they have a UUID as an application property, which is not printed', async ({isolatedVhost}) => {
+  it('stop such a move if they have a UUID as an application property, which is not printed', async ({
+    isolatedVhost,
+  }) => {
     const {vhost, rmqctl, declare} = isolatedVhost
     await Promise.all([declare('from'), declare('to')])
-    await amqp10.sendAmqp10(await connect(vhost), '/queues/from', messageWithUuid)
+    await sendAndLeave(vhost, 'from', messageWithUuid)
     const {exitCode, stderr} = await rmqctl('move_messages', 'from', 'to')
     expect(exitCode, stderr).toBe(3)
     expect(stderr).not.toContain('hunter2')
-    expect((await amqp10.receiveAmqp10(await connect(vhost), '/queues/from')).includes(uuid)).toBe(true)
+    expect((await receive(vhost, 'from')).includes(uuid)).toBe(true)
   })
 
   it.runIf(broker.version === '4.2.5')(
@@ -142,23 +248,26 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
     },
   )
 
-  it.runIf(isVersionAtLeast('4.2.5'))('cannot use the shovel protocol local instead', async ({isolatedVhost}) => {
-    const {vhost, segment, declare} = isolatedVhost
-    await declare('from')
-    const uri = `amqp:///${segment}`
-    const ends = {'src-protocol': 'local', 'src-uri': uri, 'dest-protocol': 'local', 'dest-uri': uri}
-    const value = {...ends, 'src-queue': 'from', 'dest-queue': 'to', 'reconnect-delay': 0}
-    const path = `/parameters/shovel/${segment}/local`
-    expect((await callApi(broker, 'PUT', path, {value: {...value, 'src-prefetch-count': 1}})).status).toBe(400)
+  it.runIf(isVersionAtLeast('4.2.5'))(
+    'need a local shovel, which has no prefetch count, and logs in as guest by default',
+    async ({isolatedVhost}) => {
+      const {vhost, segment, declare} = isolatedVhost
+      await declare('from')
+      const uri = `amqp:///${segment}`
+      const ends = {'src-protocol': 'local', 'src-uri': uri, 'dest-protocol': 'local', 'dest-uri': uri}
+      const value = {...ends, 'src-queue': 'from', 'dest-queue': 'to', 'reconnect-delay': 0}
+      const path = `/parameters/shovel/${segment}/local`
+      expect((await callApi(broker, 'PUT', path, {value: {...value, 'src-prefetch-count': 1}})).status).toBe(400)
 
-    // It logs in as guest, whoever declares it.
-    await sendRequest(broker, 'DELETE', `/permissions/${segment}/guest`)
-    await sendRequest(broker, 'POST', '/definitions', {
-      parameters: [{vhost, component: 'shovel', name: 'local', value}],
-    })
-    const readStatus = () => evalErlang(broker, 'rabbit_shovel_status:status()')
-    await expect.poll(async () => JSON.stringify(await readStatus())).toContain('failed to connect to source')
-  })
+      // It logs in as guest, whoever declares it.
+      await sendRequest(broker, 'DELETE', `/permissions/${segment}/guest`)
+      await sendRequest(broker, 'POST', '/definitions', {
+        parameters: [{vhost, component: 'shovel', name: 'local', value}],
+      })
+      const readStatus = () => evalErlang(broker, 'rabbit_shovel_status:status()')
+      await expect.poll(async () => JSON.stringify(await readStatus())).toContain('failed to connect to source')
+    },
+  )
 })
 
 describe.concurrent('a correlation_id that is not UTF-8', () => {
