@@ -19,6 +19,37 @@ describe('publish_message', () => {
     )
   })
 
+  it.each([
+    ['--header=id=3', '"id":3}'],
+    ['--header=id=-0.5', '"id":-0.5}'],
+    ['--header=id=1.0', '"id":1.0}'],
+    ['--header=id=9223372036854775807', '"id":9223372036854775807}'],
+    ['--header=id=9223372036854775808', '"id":"9223372036854775808"}'],
+    ['--header=id=1.10', '"id":"1.10"}'],
+    ['--header=id=12e3', '"id":"12e3"}'],
+    ['--header=id=1e999', '"id":"1e999"}'],
+    ['--header=id=-0', '"id":"-0"}'],
+    ['--header=id=0.12345678901234567890', '"id":"0.12345678901234567890"}'],
+    ['--property=timestamp=1700000000000000001', '"timestamp":1700000000000000001}'],
+  ])('sends %s as %s', async (option, json) => {
+    let body = ''
+    management()
+      .post('/api/exchanges/%2F/amq.default/publish')
+      .reply(200, async (request: Request) => {
+        body = await request.text()
+        return {routed: true}
+      })
+    await run('publish_message', '--routing-key', 'invoices', option, 'hello')
+    expect(body).toContain(json)
+  })
+
+  it.each(['--header=ids=[1,12345678901234567890]', '--property=priority=256'])(
+    'rejects %s, which the broker would alter',
+    async (option) => {
+      expect(await run('publish_message', '--routing-key', 'invoices', option, 'hello')).toMatchObject({exitCode: 64})
+    },
+  )
+
   it('does not warn about --file, which other commands ignore', async () => {
     const file = writeDefinitionsFile('hello')
     const {exitCode, stderr} = await run('publish_message', '--dry-run', '--routing-key', 'invoices', '--file', file)

@@ -120,6 +120,14 @@ describe('publish_message and get_messages', () => {
     expect((await rmqctl(['get_messages', 'stream'])).exitCode).toBe(69)
   })
 
+  it('keep a header that is too long for a number', async () => {
+    await declare('long id')
+    const headers = ['--header', 'id=12345678901234567890', '--header', 'retries=3']
+    await rmqctl(['publish_message', 'x', '--routing-key', 'long id', ...headers])
+    const {stdout} = await rmqctl(['get_messages', '--formatter', 'json_stream', 'long id'])
+    expect(JSON.parse(stdout).properties.headers).toEqual({id: '12345678901234567890', retries: 3})
+  })
+
   it('refuse a truncated payload', async () => {
     await declare('cut')
     await rmqctl(['publish_message', 'long text', '--routing-key', 'cut'])

@@ -1,6 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import {UsageError} from '../../lib/errors.js'
-import {type Json, parseUserJson} from '../../lib/json.js'
+import {Float} from '../../lib/float.js'
+import {isObject, type Json, parseUserJson, stringify} from '../../lib/json.js'
 import {repeatable} from '../parser/flags.js'
 
 export const pairsFlag = (summary: string) => repeatable({helpValue: '<name=value>', summary})
@@ -15,10 +16,11 @@ export const declarationFlags = {
 }
 
 /**
- * Parses `name=value` pairs. A value is JSON if it parses, otherwise a string.
+ * Parses `name=value` pairs. A value is JSON if it parses, otherwise a string. It is a number only if it prints back as
+ * typed and fits 64 bits, so that an ID or a version such as `1.10` stays intact.
  *
  * @param expectsString whether the value for a name stays a string even if it looks like a number
- * @throws UsageError (64) for a pair without `=`
+ * @throws UsageError (64) for a pair without `=`, and for an array or an object with an integer beyond 64 bits
  */
 export async function parsePairs(
   flagName: string,
@@ -30,9 +32,25 @@ export async function parsePairs(
     const separatorIndex = assignment.indexOf('=')
     if (separatorIndex < 1) throw new UsageError(`--${flagName} expects name=value, got ${JSON.stringify(assignment)}`)
     const text = assignment.slice(separatorIndex + 1)
-    const value = await parseUserJson(text).catch(() => text)
+    const value = await parseValue(text)
+    if (overflows(value))
+      throw new UsageError(
+        `--${flagName} has an integer beyond 64 bits in ${JSON.stringify(assignment)}: put it in quotes`,
+      )
     const name = assignment.slice(0, separatorIndex)
-    pairs.push([name, typeof value !== 'string' && expectsString(name) ? text : (value as Json)])
+    pairs.push([name, typeof value !== 'string' && expectsString(name) ? text : value])
   }
   return Object.fromEntries(pairs)
+}
+
+async function parseValue(text: string): Promise<Json> {
+  const value = (await parseUserJson(text).catch(() => text)) as Json
+  const isNumber = typeof value === 'number' || typeof value === 'bigint' || value instanceof Float
+  return isNumber && (overflows(value) || (await stringify(value)) !== text) ? text : value
+}
+
+/** The broker keeps only the lowest 64 bits of an integer, with a sign. */
+function overflows(value: Json): boolean {
+  if (typeof value === 'bigint') return BigInt.asIntN(64, value) !== value
+  return (Array.isArray(value) || isObject(value)) && Object.values(value).some(overflows)
 }

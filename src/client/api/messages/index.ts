@@ -1,6 +1,6 @@
 import {isUtf8} from 'node:buffer'
 import {HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
-import {type Json, type JsonObject, omitFields} from '../../../lib/json.js'
+import {type Json, type JsonObject, omitFields, parseNumber} from '../../../lib/json.js'
 import {pluralize} from '../../../lib/text.js'
 import {describeOutage} from '../../../model/queue_counts.js'
 import {ExchangeNotFound} from '../../broker_errors.js'
@@ -180,17 +180,17 @@ export async function get(
 export const omitDeliveryCounts = (headers: JsonObject = {}): JsonObject =>
   omitFields(headers, ['x-delivery-count', 'x-acquired-count'])
 
-/** The AMQP types of the message properties other than `headers`. */
-const propertyTypes: Readonly<Record<string, 'text' | 'number'>> = {
+/** The AMQP types of the message properties other than `headers`: text, or the bits of an unsigned integer. */
+const propertyTypes: Readonly<Record<string, 'text' | 8 | 64>> = {
   content_type: 'text',
   content_encoding: 'text',
-  delivery_mode: 'number',
-  priority: 'number',
+  delivery_mode: 8,
+  priority: 8,
   correlation_id: 'text',
   reply_to: 'text',
   expiration: 'text',
   message_id: 'text',
-  timestamp: 'number',
+  timestamp: 64,
   type: 'text',
   user_id: 'text',
   app_id: 'text',
@@ -209,6 +209,8 @@ export function parseProperty(name: string, text: string): Json {
   if (!type)
     throw new ToolError(`unknown property '${name}': use one of ${propertyNames.join(', ')}, or --header.`, 'usage')
   if (type === 'text') return text
-  if (!/^\d+$/.test(text)) throw new ToolError(`the property ${name} must be an integer, got '${text}'.`, 'usage')
-  return Number(text)
+  const max = 2n ** BigInt(type) - 1n
+  if (!/^\d+$/.test(text) || BigInt(text) > max)
+    throw new ToolError(`the property ${name} must be an integer from 0 to ${max}, got '${text}'.`, 'usage')
+  return parseNumber(text)
 }
