@@ -4,6 +4,7 @@ import {MultiStepCommand} from '../cli/base/multi_step.js'
 import {isRegularFile, publishFlags, readInputMessages} from '../cli/flags/published_messages.js'
 import {findDownReceiver, type Message} from '../client/api/messages/index.js'
 import {AlreadyReported, exitCodes, ToolError, UsageError} from '../lib/errors.js'
+import {formatList} from '../lib/text.js'
 import {QueueUnavailable} from '../model/queue_counts.js'
 import {Publications} from '../operations/messages/backup/publications.js'
 import {MessageRestorer} from '../operations/messages/backup/restore.js'
@@ -12,7 +13,7 @@ import {describeLastingExchanges} from '../operations/messages/lasting_exchange.
 export default class PublishMessage extends MultiStepCommand<typeof PublishMessage> {
   static override summary = 'Publish a message'
   static override description =
-    'Publish a message and wait for the publisher confirm. A publish that may have reached the broker is never retried. With --from, restore messages saved by get_messages: each goes only to its original queue, unless --exchange or --routing-key is set'
+    'Publish a message and wait for the publisher confirm. A publish that may have reached the broker is never retried. With --from, restore messages saved by get_messages: each goes only to its original queue, unless you name another destination'
   static override usage = 'publish_message [<payload>] [--exchange <exchange>] [--routing-key <key>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --exchange events --routing-key invoice.created \'{"id": 7}\'',
@@ -24,7 +25,8 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
   static override access = 'the management tag and permission to write to the exchange'
   static override exits = {
     differs: 'With --from: nothing was published, because a queue would lose messages',
-    partial: 'Only some messages were published or routed, or a network partition may discard those of --from',
+    partial:
+      'Only some messages were published or routed; with --from also if null headers were omitted, or a network partition may discard the messages',
     unavailable: 'All messages were unroutable',
   }
   static override verifyWith = 'list_queues'
@@ -35,6 +37,7 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
   /** The number of messages in the file that --from names. `undefined` for a pipe, which cannot be counted in advance. */
   #total: number | undefined
   #unroutableCount = 0
+  readonly #omittedHeaders = new Set<string>()
   #restoresFromPipe = false
 
   protected override validate() {
@@ -102,6 +105,7 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
     this.printer.printNotes(describeLastingExchanges(this.client))
     this.#assertAllPublished(publications)
     this.#assertAllRouted(publications)
+    this.#assertUnaltered(publications)
     return publications.count === 1 ? 'Message published' : `${publications.count} messages published`
   }
 
@@ -110,8 +114,10 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
   }
 
   async #publishAll(publications: Publications, restorer: MessageRestorer): Promise<void> {
-    for await (const {queue, line, total, ...message} of readInputMessages(this.io, this.args.payload, this.flags)) {
+    for await (const input of readInputMessages(this.io, this.args.payload, this.flags)) {
+      const {queue, line, total, omittedHeaders = [], ...message} = input
       this.#total = total
+      for (const name of omittedHeaders) this.#omittedHeaders.add(name)
       if (line !== undefined) await restorer.assertKept(queue, message)
       if (this.isDryRun && queue === undefined) await this.#assertReceiversRun(message)
       await publications.add(line, async () => {
@@ -146,6 +152,16 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
     throw new ToolError(
       `unroutable: no queue received ${subject}. Check the bindings with describe_exchange.`,
       this.#unroutableCount === count ? 'unavailable' : 'partial',
+    )
+  }
+
+  /** A refusal would not help: the backup may be the only copy, and there is no other way to restore it. */
+  #assertUnaltered({summary}: Publications): void {
+    if (this.#omittedHeaders.size === 0 || this.flags['allow-data-loss']) return
+    const names = formatList([...this.#omittedHeaders].map((name) => `'${name}'`))
+    throw new ToolError(
+      `the restore is complete (${summary}), but null values in ${names} were omitted, as were arrays that contain one, because the management API cannot publish such headers.`,
+      'partial',
     )
   }
 }

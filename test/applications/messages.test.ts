@@ -69,7 +69,7 @@ describe.concurrent.each(frameworks)('$name', (framework) => {
     const options = [celeryClassic, celeryQuorum].includes(framework) ? ['--allow-data-loss'] : []
     await application.rmqctl('get_messages', queue, '--remove', '--count', '100', '--output-file', file, ...options)
     await application.waitForMessages(queue, 0)
-    await application.rmqctl('publish_message', '--from', file)
+    await application.rmqctl('publish_message', '--from', file, ...options)
     await application.startWorker()
     await expectEachTaskToFinishOnce(application)
   })

@@ -173,7 +173,7 @@ describe('get_messages --output-file', () => {
     broker.addQueue('orders', createMessages(1, {eta: 'undefined'}))
     const warned = {exitCode: 0, stderr: expect.stringContaining("'eta'")}
     expect(await run('get_messages', 'orders', '--output-file', file)).toMatchObject(warned)
-    expect(await run('publish_message', '--from', file)).toMatchObject(warned)
+    expect(await run('publish_message', '--from', file)).toMatchObject({...warned, exitCode: 3})
   })
 
   it.each(['--remove', '--formatter=json_stream'])('warns with %s if --count leaves messages out', async (flag) => {

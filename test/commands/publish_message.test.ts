@@ -100,7 +100,7 @@ describe('publish_message', () => {
   })
 
   it.each([
-    [['undefined'], 0, /^Warning: null values in 'state' are omitted.*\n$/],
+    [['undefined'], 3, /^Error: the restore is complete .* null values in 'state' were omitted.*\n$/],
     [['undefined', 'Not UTF-8, base64 is: /w=='], 65, /'state' that contains binary data/],
   ])('restores the header %j with exit code %i', async (state, exitCode, message) => {
     const broker = new FakeBroker()
@@ -108,7 +108,7 @@ describe('publish_message', () => {
     const line = `${JSON.stringify({routing_key: 'orders', payload: '', properties: {headers: {state}}})}\n`
     const outcome = await run('publish_message', '--from', writeDefinitionsFile(line.repeat(2)))
     expect(outcome).toMatchObject({exitCode, stderr: expect.stringMatching(message)})
-    expect(broker.getPayloads('orders')).toHaveLength(exitCode === 0 ? 2 : 0)
+    expect(broker.getPayloads('orders')).toHaveLength(exitCode === 3 ? 2 : 0)
   })
 
   it.each([
@@ -124,13 +124,27 @@ describe('publish_message', () => {
     expect(published).toEqual([properties])
   })
 
-  it('names the null headers of all messages of a file in one warning', async () => {
+  it('names the null headers of all messages of a file in one error', async () => {
     new FakeBroker().addQueue('orders')
     const lines = ['eta', 'group'].map((name) =>
       JSON.stringify({routing_key: 'orders', payload: '', properties: {headers: {[name]: 'undefined'}}}),
     )
     const {stderr} = await run('publish_message', '--from', writeDefinitionsFile(lines.join('\n')))
-    expect(stderr).toMatch(/^Warning: null values in 'eta' and 'group' are omitted.*\n$/)
+    expect(stderr).toMatch(/^Error: .* null values in 'eta' and 'group' were omitted.*\n$/)
+  })
+
+  it('names payload_bytes and its new value if a payload was edited', async () => {
+    const file = writeDefinitionsFile(JSON.stringify({routing_key: 'orders', payload: 'größer', payload_bytes: 4}))
+    const stderr = expect.stringContaining('set payload_bytes to 8 or delete that field')
+    expect(await run('publish_message', '--from', file)).toMatchObject({exitCode: 65, stderr})
+  })
+
+  it('restores to the queue of --to-queue, with the saved routing key', async () => {
+    const broker = new FakeBroker()
+    const {messages} = broker.addQueue('orders')
+    const file = writeDefinitionsFile(JSON.stringify({queue: 'side', routing_key: 'order.paid', payload: 'm1'}))
+    expect(await run('publish_message', '--from', file, '--to-queue', 'orders')).toMatchObject({exitCode: 0})
+    expect(messages).toMatchObject([{payload: 'm1', routingKey: 'order.paid'}])
   })
 
   it.each([

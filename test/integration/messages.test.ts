@@ -135,8 +135,19 @@ describe('publish_message and get_messages', () => {
     writeFileSync(join(directory, 'cut.jsonl'), stdout)
     expect(await rmqctl(['publish_message', '--from', join(directory, 'cut.jsonl')])).toMatchObject({
       exitCode: 65,
-      stderr: 'Error: line 1 of --from has a truncated payload: get it again without --truncate.\n',
+      stderr: expect.stringContaining('If it was saved with --truncate, get it again'),
     })
+  })
+
+  it('restore an edited payload once payload_bytes is corrected', async () => {
+    await declare('edited')
+    await rmqctl(['publish_message', 'typo', '--routing-key', 'edited'])
+    const {stdout} = await rmqctl(['get_messages', '--remove', '--formatter', 'json_stream', 'edited'])
+    const edited = stdout.replace('typo', 'correct')
+    const restore = (text: string) => rmqctl(['publish_message', '--from', '-'], text)
+    expect(await restore(edited)).toMatchObject({exitCode: 65, stderr: expect.stringContaining('payload_bytes to 7')})
+    await restore(edited.replace('"payload_bytes":4', '"payload_bytes":7'))
+    expect((await rmqctl(['get_messages', '--raw', 'edited'])).stdout).toBe('correct')
   })
 
   it('warn before repeated peeks would exceed the delivery limit of a quorum queue', async () => {

@@ -53,6 +53,7 @@ const kindByName: Record<string, NameKind> = {
   'preferred-leader-node': 'nodes',
   'src-exchange': 'exchanges',
   'src-queue': 'queues',
+  'to-queue': 'queues',
   'to-vhost': 'vhosts',
 }
 

@@ -12,7 +12,7 @@ import {
 import {findBinaryHeader, listUnpublishableHeaders, omitUnpublishable} from '../../client/api/messages/losses.js'
 import {ToolError} from '../../lib/errors.js'
 import {isObject, type JsonObject, omitFields, parseUserJson} from '../../lib/json.js'
-import {formatList} from '../../lib/text.js'
+import {pluralize} from '../../lib/text.js'
 import {NotText, openInput, readBytes, readTextLines, splitLines} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
 import {timeout, vhost} from '../parser/flags.js'
@@ -34,6 +34,12 @@ export const publishFlags = {
   file: Flags.string({helpValue: '<file>', summary: 'Read the payload from a file'}),
   'each-line': Flags.boolean({exclusive: ['from'], summary: 'Publish each line of the payload as a separate message'}),
   from: Flags.string({helpValue: '<file>', summary: 'Publish messages from JSON lines; - reads standard input'}),
+  'to-queue': Flags.string({
+    dependsOn: ['from'],
+    exclusive: ['exchange', 'routing-key'],
+    helpValue: '<queue>',
+    summary: 'With --from: restore to this queue instead of the one that was backed up, and keep the routing keys',
+  }),
   concurrency: Flags.integer({
     min: 1,
     max: 100,
@@ -42,7 +48,7 @@ export const publishFlags = {
     summary: 'With --from: publish this many messages at once, up to 100, which gives up their order (default: 1)',
   }),
   'allow-data-loss': Flags.boolean({
-    summary: 'With --from: omit headers with binary data, and publish even if a queue would lose messages',
+    summary: 'With --from: omit headers with null or binary data, and publish even if a queue would lose messages',
   }),
   ...timeout,
 }
@@ -51,9 +57,15 @@ type PublishFlags = InferredFlags<typeof publishFlags>
 
 /**
  * A message to publish. With --from, `queue` is the queue to restore it to, unless --exchange or --routing-key is
- * given, and `total` is the number of messages in the file, unless that is a pipe.
+ * given, and `total` is the number of messages in the file, unless that is a pipe. `omittedHeaders` names the headers
+ * that were removed, wholly or in part, because the API cannot publish them.
  */
-export type InputMessage = Message & {queue?: string | undefined; line?: number; total?: number | undefined}
+export type InputMessage = Message & {
+  queue?: string | undefined
+  line?: number
+  total?: number | undefined
+  omittedHeaders?: readonly string[]
+}
 
 /** Yields the messages to publish. With --each-line or --from, a pipe need not end before publishing starts. */
 export async function* readInputMessages(
@@ -101,38 +113,18 @@ async function parseProperties({header, property = [], transient}: PublishFlags)
 }
 
 async function* readBackup(io: Io, file: string, flags: PublishFlags): AsyncGenerator<InputMessage> {
-  const reportedHeaders = new Set<string>()
-  const warnOfOmitted = (headers: Iterable<string>) => {
-    const names = [...headers].filter((name) => !reportedHeaders.has(name))
-    if (names.length === 0 || flags['allow-data-loss']) return
-    for (const name of names) reportedHeaders.add(name)
-    io.warn(
-      `Warning: null values in ${formatList(names.map((name) => `'${name}'`))} are omitted, as are arrays that contain one, because the management API cannot publish such headers.`,
-    )
-  }
   // Validates the whole file first, so that one invalid line cannot leave a backup half published.
-  const isFile = await isRegularFile(file)
-  const summary = isFile ? await summarizeRecords(readRecords(io, file, flags)) : undefined
-  if (summary) warnOfOmitted(summary.omittedHeaders)
-  for await (const {omittedHeaders, ...message} of readRecords(io, file, flags)) {
-    warnOfOmitted(omittedHeaders)
-    yield {...message, total: summary?.total}
-  }
+  const total = (await isRegularFile(file)) ? await countRecords(readRecords(io, file, flags)) : undefined
+  for await (const message of readRecords(io, file, flags)) yield {...message, total}
 }
 
-/** `omittedHeaders` names the headers that were removed, wholly or in part, because the API cannot publish them. */
-type BackupRecord = InputMessage & {omittedHeaders: readonly string[]}
-
-async function summarizeRecords(records: AsyncIterable<BackupRecord>) {
-  const summary = {total: 0, omittedHeaders: new Set<string>()}
-  for await (const {omittedHeaders} of records) {
-    summary.total++
-    for (const name of omittedHeaders) summary.omittedHeaders.add(name)
-  }
-  return summary
+async function countRecords(records: AsyncIterable<InputMessage>): Promise<number> {
+  let count = 0
+  for await (const _ of records) count++
+  return count
 }
 
-async function* readRecords(io: Io, file: string, flags: PublishFlags): AsyncGenerator<BackupRecord> {
+async function* readRecords(io: Io, file: string, flags: PublishFlags): AsyncGenerator<InputMessage> {
   let lineNumber = 0
   try {
     for await (const text of readTextLines(await openInput(io, file).catch(throwReadError(file)), '--from')) {
@@ -159,12 +151,15 @@ async function parseSavedMessage(text: string, line: number): Promise<ReceivedMe
     )
   const message = value as ReceivedMessage
   const {payload, payload_encoding: encoding = 'string', payload_bytes: size} = message
-  if (size !== undefined && Buffer.from(payload, encoding === 'base64' ? 'base64' : 'utf8').length !== Number(size))
-    throw createError('has a truncated payload: get it again without --truncate')
+  const {length} = Buffer.from(payload, encoding === 'base64' ? 'base64' : 'utf8')
+  if (size !== undefined && length !== Number(size))
+    throw createError(
+      `has a payload of ${pluralize(length, 'byte')}, but its payload_bytes is ${size}. If you have edited the payload, set payload_bytes to ${length} or delete that field. If it was saved with --truncate, get it again without that option`,
+    )
   return {...message, payload_encoding: encoding}
 }
 
-async function parseRecord(text: string, line: number, flags: PublishFlags): Promise<BackupRecord> {
+async function parseRecord(text: string, line: number, flags: PublishFlags): Promise<InputMessage> {
   const message = await parseSavedMessage(text, line)
   const {headers, ...saved} = (isObject(message.properties) ? message.properties : {}) as MessageProperties
   const properties = flags.transient ? omitFields(saved, ['delivery_mode']) : saved
@@ -185,7 +180,7 @@ async function parseRecord(text: string, line: number, flags: PublishFlags): Pro
     payload: message.payload,
     payload_encoding: message.payload_encoding,
     properties: {...properties, ...overrides, ...((headers ?? overrides.headers) && {headers: mergedHeaders})},
-    ...(!isRedirected && {queue: message.queue}),
+    ...(!isRedirected && {queue: flags['to-queue'] ?? message.queue}),
     omittedHeaders: listUnpublishableHeaders(originalHeaders),
   }
 }

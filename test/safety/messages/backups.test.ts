@@ -338,8 +338,8 @@ describe('a restored message', {timeout: 60_000}, () => {
     await send('', 'lossy', {headers: {id: '7', eta: null, timelimit: [null, null]}})
     await inShell('"$@" > "$file"', [...backup, '1', '--allow-data-loss', 'lossy'])
     expect(await rmqctl('publish_message', '--from', file)).toMatchObject({
-      exitCode: 0,
-      stderr: expect.stringContaining("null values in 'eta' and 'timelimit' are omitted"),
+      exitCode: 3,
+      stderr: expect.stringContaining("null values in 'eta' and 'timelimit' were omitted"),
     })
     expect((await receive('lossy'))?.properties.headers).toEqual({id: '7'})
   })
