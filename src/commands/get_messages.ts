@@ -2,8 +2,8 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import {concatPayloads, formatMessage, reportPeek, toMessageRow, truncatePayload} from '../cli/views/messages.js'
-import * as messages from '../client/api/messages/index.js'
+import {concatPayloads, formatMessage, toMessageRow, truncatePayload, warnOfRequeues} from '../cli/views/messages.js'
+import type * as messages from '../client/api/messages/index.js'
 import {createNullHeaderWarner} from '../client/api/messages/losses.js'
 import * as queues from '../client/api/queues/index.js'
 import {assertSupported} from '../client/api/versions.js'
@@ -12,38 +12,34 @@ import type {HttpClient} from '../client/http/client.js'
 import {runCheck} from '../client/http/revalidation.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
-import {describeRetryDelay} from '../model/retention.js'
-import {describeRisk} from '../model/risks/risk.js'
 import {backUpMessages} from '../operations/messages/backup/backup.js'
 import {BackupFile} from '../operations/messages/backup/backup_file.js'
+import {createLossError} from '../operations/messages/backup/exceeded_messages.js'
+import {lookAtMessages} from '../operations/messages/backup/look.js'
+import {assertHarmless, type Cap, createRefusal} from '../operations/messages/backup/read_checks.js'
+import {assertExactCopy, assertNoneDelayed} from '../operations/messages/backup/result_checks.js'
+import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
 import {describeDeadLettering} from '../operations/messages/move/delivery_limit.js'
-import {
-  findPeekDelay,
-  type Peek,
-  type PeekPlan,
-  planPeek,
-  selectExceeded,
-  withPeeks,
-} from '../operations/messages/peek.js'
-import {findAmqp10BackupLoss} from '../operations/state/amqp10.js'
-import {fetchFreshDepth} from '../operations/state/counts.js'
-import {warnOfDelayed} from '../operations/state/delayed_messages.js'
+import {findPeekDelay, type Peek, type PeekPlan, planPeek, withPeeks} from '../operations/messages/peek.js'
 import {assertDeadLettersArrive} from '../operations/state/risks.js'
 import {fromJson} from '../output/columns.js'
 import {assertUnbuffered} from '../output/delivery.js'
 
 /** How many messages to fetch, and how to requeue them without exceeding the queue's delivery limit. */
 interface Reading {
+  queue: queues.Queue
   plan: PeekPlan
   peek: Peek
   count: number
+  /** Set if `count` is below --count. */
+  cap: Cap | undefined
 }
 
 export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override isExtension = true
   static override summary = 'Inspect messages in a queue, or back them up'
   static override description =
-    "Fetch messages from a queue and requeue them, unless --remove or --reject is set. In a quorum queue, that can change their order, delay them, and count towards the delivery limit. For details, see 'rmqctl help reference/messages'"
+    "Fetch messages from a queue and requeue them, unless --remove or --reject is set. In a quorum queue, that counts towards the delivery limit. For details, see 'rmqctl help reference/messages'"
   static override usage = 'get_messages <queue> [--count <count>] [--remove | --reject] [--raw | --output-file <file>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --count 5 invoices.failed',
@@ -51,7 +47,14 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   ]
   static override section = 'Messages'
   static override guides = ['consumers']
-  static override access = 'the management tag and permission to read the queue'
+  static override access =
+    'the management tag and permission to read the queue; for some quorum queues, also to publish'
+  static override exits = {
+    differs:
+      'Refused, because the queue would be reordered or blocked, could lose messages, or has consumers or AMQP 1.0 clients during a backup',
+    partial:
+      'A message has left the queue at its delivery limit, the head of the queue has changed during a removal, delayed messages remain, or the file cannot restore a message exactly',
+  }
   static override verifyWith = 'list_queues'
   static override args = {queue: Args.string({required: true, description: 'Name of the queue to read'})}
   static override flags = {
@@ -68,7 +71,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     }),
     'allow-data-loss': Flags.boolean({
       summary:
-        'Allow fetching more than 30 messages that a quorum queue may drop at its delivery limit, removing messages that cannot be restored exactly from JSON, removing messages before they are printed if a quorum queue reorders or delays them, or rejecting while the dead-letter queue is down',
+        'Go ahead even if that reorders or blocks the queue, drops or delays messages, removes them before they are saved, or saves some that cannot be restored exactly',
     }),
     'output-file': Flags.string({
       exclusive: ['raw', 'truncate'],
@@ -128,47 +131,34 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   }
 
   async #getMessages(): Promise<void> {
-    const {count, reject, 'allow-data-loss': isLossAllowed} = this.flags
+    const {reject, 'allow-data-loss': isLossAllowed} = this.flags
     if (reject) await assertSupported(this.client, ['messageRejection'])
     const queue = await this.#getQueue()
     const needsRoute = reject && !isLossAllowed
     const guard = needsRoute && (await runCheck(this.client, () => assertDeadLettersArrive(this.client, queue)))
     const client = guard ? this.client.withGuard(guard) : this.client
+    const {plan, cap} = await this.#plan(queue)
     const ackMode = this.#ackMode
-    const peekCount = ackMode !== 'keep' && this.#isChunked ? 1 : count
-    const requiredCount = isLossAllowed ? 0 : peekCount
-    const plan = await planPeek(this.client, queue, requiredCount, ackMode !== 'keep')
-    if (plan.hasRetryDelay) await this.#checkRetryDelay(queue, plan)
-    const isCapped = requiredCount > plan.maxCount
-    // A generous --count is harmless for a short queue. The count may be stale, so the request is capped too.
-    if (isCapped && (plan.maxCount === 0 || (await this.#isLongerThan(plan.maxCount))))
-      throw new ToolError(`nothing was fetched: ${describeCap(plan)}`, 'differs')
-    if (plan.deadLetterQueues.length > 0) this.warn(`${describeDeadLettering(queue.name, plan.deadLetterQueues)}.`)
-    const remainingCount = await withPeeks(this.client, this.context, plan, (peek) => {
-      const reading = {plan, peek, count: isCapped ? plan.maxCount : count}
-      return ackMode === 'keep' ? this.#inspect(queue, reading) : this.#drain(client, ackMode, reading)
-    })
-    if (isCapped && remainingCount)
-      throw new ToolError(
-        `${pluralize(remainingCount, 'more message was', 'more messages were')} not fetched: ${describeCap(plan)}`,
-        'partial',
-      )
+    const count = cap?.count ?? this.flags.count
+    const fetchedCount = await withPeeks(this.client, this.context, plan, (peek) => {
+      const reading = {queue, plan, peek, count, cap}
+      return ackMode === 'keep' ? this.#inspect(reading) : this.#drain(client, ackMode, reading)
+    }).finally(() => this.printer.printNotes(describeLastingExchanges(this.client)))
+    // A look that delays messages itself has fetched them.
+    const needsAll = ackMode !== 'keep' || (this.#file && !findPeekDelay(plan, count))
+    if (plan.hasRetryDelay && needsAll && fetchedCount < this.flags.count)
+      await assertNoneDelayed(this.client, queue, fetchedCount)
   }
 
-  /** @throws ToolError (2) if a peek before a removal would delay the messages, so that others would be removed */
-  async #checkRetryDelay(queue: queues.Queue, plan: PeekPlan): Promise<void> {
+  async #plan(queue: queues.Queue): Promise<{plan: PeekPlan; cap: Cap | undefined}> {
     const {count, 'allow-data-loss': isLossAllowed} = this.flags
-    const isRemoval = this.#ackMode !== 'keep'
-    const delay = findPeekDelay(plan, count)
-    if (delay && isRemoval && !isLossAllowed)
-      throw new ToolError(
-        `nothing was fetched: ${describeRetryDelay(queue.name, delay)}, and rmqctl cannot suspend it. To remove messages before they are printed, add --allow-data-loss.`,
-        'differs',
-      )
-    if (delay && !isRemoval) this.warn(`${describeRetryDelay(queue.name, delay)}.`)
-    if (!isRemoval && !this.#file) return
-    const depth = await fetchFreshDepth(this.client, queue, ({messages_ready: ready}) => ready >= count)
-    await warnOfDelayed(this.client, queue, depth, count)
+    const isLook = this.#ackMode === 'keep'
+    const peekCount = !isLook && this.#isChunked ? 1 : count
+    const plan = await planPeek(this.client, queue, isLook || isLossAllowed ? 0 : peekCount, true)
+    const kind = isLook ? 'look' : this.#isBackup ? 'backup' : 'removal'
+    const cap = isLossAllowed ? undefined : await assertHarmless(this.client, {queue, plan, peekCount, kind})
+    if (plan.deadLetterQueues.length > 0) this.warn(`${describeDeadLettering(queue.name, plan.deadLetterQueues)}.`)
+    return {plan, cap}
   }
 
   get #ackMode() {
@@ -189,31 +179,21 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     return queue
   }
 
-  /** Whether the queue has more than `count` ready messages, according to the API's count, which may lag. */
-  async #isLongerThan(count: number): Promise<boolean> {
-    const queue = await queues.find(this.client, this.flags.vhost, this.args.queue, ['name', 'messages_ready'])
-    return Number(queue?.messages_ready) > count
-  }
-
-  /** Peeks at messages, and returns the number that were queued behind the last one fetched. */
-  async #inspect(queue: queues.Queue, {plan, peek, count}: Reading): Promise<number | undefined> {
-    const {truncate} = this.flags
-    // The response may be the only copy of a message that is at the delivery limit.
-    const request = {count, ackMode: 'keep', truncate: plan.risk ? undefined : truncate} as const
-    const received = await peek(() => messages.get(this.client, queue, request))
-    const droppedLines = await reportPeek(this.io, queue.name, plan, received)
-    if (droppedLines && !this.#file) this.io.errorVerbatim(droppedLines)
-    const exceeded = new Set(selectExceeded(plan, received))
-    this.#warnOfNulls([...exceeded])
-    await this.#printMessages(
-      received.map((each) => (truncate === undefined || exceeded.has(each) ? each : truncatePayload(each, truncate))),
-    )
-    if (droppedLines && !this.flags['allow-data-loss'])
-      throw new ToolError(
-        `${pluralize(exceeded.size, 'message is', 'messages are')} no longer in '${queue.name}'.`,
-        'partial',
-      )
-    return received.at(-1)?.message_count
+  /** Prints messages that stay in the queue, and returns their number. */
+  async #inspect(reading: Reading): Promise<number> {
+    const {queue, plan, cap} = reading
+    const {truncate, 'allow-data-loss': isLossAllowed} = this.flags
+    const look = await lookAtMessages(this.client, this.context, {...reading, truncate, isLossAllowed})
+    const {received, lostCount} = look
+    warnOfRequeues(this.io, queue.name, plan, look.counted)
+    // The length of the queue was stale.
+    if (cap && received.at(-1)?.message_count && lostCount === 0)
+      throw createRefusal(cap.reason, 'nothing was shown or saved')
+    await this.#printMessages(received.map((each) => (truncate === undefined ? each : truncatePayload(each, truncate))))
+    if (isLossAllowed) return received.length
+    if (lostCount > 0) throw createLossError(queue.name, lostCount)
+    if (this.#file) await assertExactCopy(this.client, queue.vhost, this.#file.path, received)
+    return received.length
   }
 
   /** Does nothing, because `backUpMessages` reports what an interrupted command has removed. */
@@ -221,7 +201,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
 
   async #printMessages(received: readonly messages.ReceivedMessage[]): Promise<void> {
     const {raw, remove, reject} = this.flags
-    if (!raw && (remove || reject || this.#file)) this.#warnOfNulls(received)
+    if (!raw && (remove || reject)) this.#warnOfNulls(received)
     if (this.#file) return this.#file.append(received)
     const separator = this.#printedCount === 0 ? '' : '\n'
     // The `read` of a shell discards a last line that has no newline.
@@ -240,7 +220,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   }
 
   get #format() {
-    if (this.#file) return 'json_stream'
+    if (this.flags['output-file'] !== undefined) return 'json_stream'
     return this.flags.raw || this.#isText ? 'text' : this.printer.formatterName
   }
 
@@ -249,30 +229,31 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     return ['text', 'table', 'json_stream'].includes(this.#format)
   }
 
-  /** Removes or rejects messages, and returns the number of ready ones that remain, if known. */
-  async #drain(client: HttpClient, ackMode: 'remove' | 'reject', reading: Reading): Promise<number | undefined> {
-    const {vhost, 'allow-data-loss': isLossAllowed} = this.flags
-    const isBackup = ackMode === 'remove' && this.#format.startsWith('json') && !isLossAllowed
-    const amqp10Loss = isBackup && (await findAmqp10BackupLoss(this.client, vhost))
-    if (amqp10Loss) this.warn(`${amqp10Loss}.`)
-    const remainingCount = await backUpMessages(client, this.context, {
-      vhost,
-      name: this.args.queue,
+  /** Whether the output of a removal is meant for a restore. */
+  get #isBackup() {
+    const {remove, 'output-file': path} = this.flags
+    return path !== undefined || (remove && this.#format.startsWith('json'))
+  }
+
+  /** Removes or rejects messages, and returns their number. */
+  async #drain(client: HttpClient, ackMode: 'remove' | 'reject', {cap, ...reading}: Reading): Promise<number> {
+    const isLossAllowed = this.flags['allow-data-loss']
+    const {removed, remainingCount} = await backUpMessages(client, this.context, {
       ...reading,
       ackMode,
       isChunked: this.#isChunked,
-      isBackup,
+      isBackup: this.#isBackup && !isLossAllowed,
       isLossAllowed,
       file: this.#file,
       print: (received) => this.#printMessages(received),
     })
     if (this.#file) this.#file.remainingCount = remainingCount
     if (this.#printedCount === 0 && (this.printer.isObjectFormat || this.#isText)) await this.#printMessages([])
-    return remainingCount
+    if (cap && remainingCount)
+      throw new ToolError(
+        `${pluralize(remainingCount, 'more message was', 'more messages were')} not fetched: ${cap.reason}`,
+        'partial',
+      )
+    return removed
   }
-}
-
-function describeCap({risk, maxCount}: PeekPlan): string {
-  const advice = maxCount === 0 ? 'The limit is 0. To fetch them anyway,' : `Use --count ${maxCount} or less, or`
-  return `${risk && describeRisk(risk)}. ${advice} add --allow-data-loss.`
 }

@@ -39,14 +39,51 @@ describe('get_messages', () => {
     expect(broker.getPayloads('orders')).toEqual(['m3'])
   })
 
-  it('prints a message that it has removed in place of one that a consumer took', async () => {
+  it.each([
+    [[], 3, ['m3'], 'has changed the head'],
+    [['--allow-data-loss'], 0, [], 'did not remove 1 of these messages'],
+  ])('prints a message that it has removed in place of another, with %j', async (flags, code, remaining, text) => {
     let requests = 0
     broker.on(/^POST /, () => {
       if (++requests === 2) broker.queues.get('orders')?.messages.shift()
     })
-    const {exitCode, stdout, stderr} = await run(...backup)
-    expect({exitCode, printed: payloadsIn(stdout)}).toEqual({exitCode: 0, printed: ['m1', 'm2']})
-    expect(stderr).toContain('did not remove 1 of these messages')
+    const {exitCode, stdout, stderr} = await run(...backup, '--count=3', ...flags)
+    expect([...payloadsIn(stdout), ...remaining]).toEqual(['m1', 'm2', 'm3'])
+    expect([exitCode, broker.getPayloads('orders')]).toEqual([code, remaining])
+    expect(stderr).toContain(text)
+  })
+
+  it.each([
+    ['--formatter=json_stream', 2, 3],
+    ['--formatter=json_stream --allow-data-loss', 0, 2],
+    ['--raw', 0, 2],
+  ])('beside a consumer, --remove %s exits with %i', async (flags, exitCode, remainingCount) => {
+    useFakeClock()
+    broker.consumedQueues.add('orders')
+    expect(await run('get_messages', 'orders', '--remove', ...flags.split(' '))).toMatchObject({exitCode})
+    expect(broker.getPayloads('orders')).toHaveLength(remainingCount)
+  })
+
+  it.each([
+    ['has just started', {messages_unacknowledged: 1, consumer_details: []}, {consumer_details: [{}]}, 2],
+    ['has just stopped', {consumer_details: [{}]}, {consumer_details: []}, 0],
+  ])('waits for the statistics before a backup if a consumer %s', async (_, stale, current, exitCode) => {
+    useFakeClock()
+    const {overrides} = broker.addQueue('orders', createMessages(1))
+    Object.assign(overrides, stale)
+    setInterval(() => Object.assign(overrides, current), 4000)
+    expect(await run(...backup)).toMatchObject({exitCode})
+  })
+
+  it.each([
+    [2501, '--raw', 2],
+    [2501, '--remove --formatter=json', 2],
+    [2500, '--raw', 0],
+    [2501, '--raw --allow-data-loss', 0],
+  ])('with --count 10000 of %i messages and %s, exits with %i', async (length, flags, exitCode) => {
+    broker.addQueue('orders', createMessages(length))
+    expect(await run('get_messages', 'orders', '--count=10000', ...flags.split(' '))).toMatchObject({exitCode})
+    expect(broker.writes).toHaveLength(exitCode === 0 ? 1 : 0)
   })
 
   it.each([
@@ -108,31 +145,6 @@ describe('get_messages', () => {
     expect(broker.getPayloads('orders')).toEqual(remaining)
   })
 
-  it.each([
-    ['2', 65, ['m1', 'm2', 'm3']],
-    ['3', 0, []],
-  ])(
-    'removes redelivered messages that a peek reorders only all together: --count %s',
-    async (count, exitCode, remaining) => {
-      const {messages} = broker.addQueue('orders', createMessages(3), {'x-queue-type': 'quorum'})
-      broker.on(/^POST /, (body) => {
-        const fetched = messages.splice(0, Number(body.count))
-        const fields = {
-          exchange: '',
-          routing_key: 'orders',
-          properties: [],
-          payload_encoding: 'string',
-          redelivered: true,
-          message_count: messages.length,
-        }
-        if (body.ackmode === 'ack_requeue_true') messages.push(...fetched)
-        return [200, fetched.map((message) => ({...fields, ...message}))]
-      })
-      expect(await run(...backup, '--count', count)).toMatchObject({exitCode})
-      expect(broker.getPayloads('orders')?.sort()).toEqual(remaining)
-    },
-  )
-
   it('prints a JSON array, for which a restore names the conversion', async () => {
     const {stdout} = await run('get_messages', 'orders', '--formatter=json')
     const outcome = await run('publish_message', '--from', writeTemporaryFile('array.json', stdout))
@@ -169,11 +181,20 @@ describe('get_messages --output-file', () => {
     expect([exitCode, stderr.includes("'eta'")]).toEqual([0, isWarned])
   })
 
-  it('copies a message with a null header, and restores it, with warnings only', async () => {
+  it.each([
+    [[], 3, /has 2 messages, but is not an exact copy: line 1 .* 'eta'/],
+    [['--allow-data-loss'], 0, /^$/],
+  ])('copies all messages despite a null header, and with %j exits with %i', async (flags, exitCode, text) => {
+    broker.addQueue('orders', createMessages(2, {eta: 'undefined'}))
+    const outcome = await run('get_messages', 'orders', '--count=2', '--output-file', file, ...flags)
+    expect(outcome).toMatchObject({exitCode, stderr: expect.stringMatching(text)})
+    expect(payloadsIn(readFileSync(file, 'utf8'))).toEqual(['m1', 'm2'])
+  })
+
+  it('rejects no message that the file cannot restore', async () => {
     broker.addQueue('orders', createMessages(1, {eta: 'undefined'}))
-    const warned = {exitCode: 0, stderr: expect.stringContaining("'eta'")}
-    expect(await run('get_messages', 'orders', '--output-file', file)).toMatchObject(warned)
-    expect(await run('publish_message', '--from', file)).toMatchObject({...warned, exitCode: 3})
+    expect(await run('get_messages', 'orders', '--reject', '--output-file', file)).toMatchObject({exitCode: 65})
+    expect(broker.getPayloads('orders')).toEqual(['m1'])
   })
 
   it.each(['--remove', '--formatter=json_stream'])('warns with %s if --count leaves messages out', async (flag) => {

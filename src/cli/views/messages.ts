@@ -87,12 +87,16 @@ export async function reportPeek(
     else io.alert(warning)
     return isDeadLettered ? undefined : saved.lines
   }
-  const counted = peeked.slice(plan.uncounted)
-  if (counted.length === 0) return undefined
+  warnOfRequeues(io, name, plan, peeked.slice(plan.uncounted))
+  return undefined
+}
+
+/** Warns if the messages whose peek has `counted` are close to the delivery limit, or could be dropped there. */
+export function warnOfRequeues(io: Io, name: string, plan: PeekPlan, counted: readonly ReceivedMessage[]): void {
+  if (counted.length === 0) return
   const remaining = Math.max(0, plan.limit - maxOf(counted.map(countRequeues)) - 1)
-  if (remaining < fewRequeues || (plan.risk && !isDeadLettered))
+  if (remaining < fewRequeues || (plan.risk && plan.deadLetterQueues.length === 0))
     io.warn(
       `Warning: each get counts toward the delivery limit. After ${pluralize(remaining, 'more requeue')}, the broker may drop or dead-letter a message from '${name}'.`,
     )
-  return undefined
 }

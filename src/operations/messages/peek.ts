@@ -4,17 +4,19 @@ import {fetchPolicyRules} from '../../client/api/policies/rules.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, isTransient, TooLarge, ToolError} from '../../lib/errors.js'
 import {supports} from '../../model/capabilities.js'
-import type {Queue} from '../../model/queue.js'
+import type {PolicyRules} from '../../model/effective_policy.js'
 import type {RetryDelay} from '../../model/retention.js'
 import type {Context} from '../../output/context.js'
 import {checkTag} from '../preflight.js'
 import {
   clearTemporaryPolicy,
+  copyPolicy,
   type DeliveryLimitPlan,
   fetchDeadLetterQueues,
   findRetryDelay,
   listPermanentRetentions,
   raiseDeliveryLimit,
+  type SourceQueue,
   suspendRetryDelay,
   toDeliveryLimitPlan,
   toRiskyPlan,
@@ -27,8 +29,14 @@ import {withRouteCleanup} from './move/errors.js'
 /** Runs a `request` that peeks, after setting the temporary policy of the `PeekPlan`, if it has one. */
 export type Peek = <T>(request: () => Promise<T>) => Promise<T>
 
-/** The largest peek that does not count towards the delivery limit from RabbitMQ 4.3 (seen on 4.3.6). */
+/**
+ * The largest peek that a quorum queue requeues in order (seen on 3.13.7 to 4.3.6), and that does not count towards the
+ * delivery limit from RabbitMQ 4.3.
+ */
 const smallPeekCount = 30
+
+/** 3.10.8 requeues the tenth message of a peek before the second. */
+const oldSmallPeekCount = 9
 
 /** How a peek affects the order and the delivery limit of a queue's messages. */
 export interface PeekPlan extends DeliveryLimitPlan {
@@ -41,12 +49,13 @@ export interface PeekPlan extends DeliveryLimitPlan {
   /** The queues that keep the messages which exceed the limit. Empty if rmqctl can raise the limit. */
   deadLetterQueues: readonly string[]
   /**
-   * How fetching and requeuing messages changes their order in a quorum queue; `undefined` if the order is kept.
-   * - `redelivered`: they go behind the other redelivered messages (seen on 3.10.8 to 4.3.6).
-   * - `requeued`: as for `redelivered`, but they are also shuffled (3.10.8).
-   * - `all`: they usually go to the tail of the queue (later versions, if the queue has no delivery limit).
+   * Where a quorum queue puts the messages of a peek; `undefined` if they keep their places.
+   * - `redelivered`: behind the other redelivered messages (seen on 3.10.8 to 4.3.6).
+   * - `all`: at its tail, if it has no delivery limit (3.13.7 and 4.2.5; on 4.3.6, they can also go where `redelivered` says).
    */
-  reorders?: 'redelivered' | 'requeued' | 'all' | undefined
+  reorders?: 'redelivered' | 'all' | undefined
+  /** The largest peek whose messages are not shuffled. */
+  orderedCount: number
   /** Whether the queue has delayed retry, even if `temporaryPolicy` suspends it. */
   hasRetryDelay?: boolean
 }
@@ -56,6 +65,7 @@ export const plainPeek: PeekPlan = {
   limit: Number.POSITIVE_INFINITY,
   uncounted: 0,
   maxCount: Number.POSITIVE_INFINITY,
+  orderedCount: Number.POSITIVE_INFINITY,
   deadLetterQueues: [],
 }
 
@@ -63,25 +73,34 @@ export const plainPeek: PeekPlan = {
  * Determines how to keep a peek from dropping messages at the delivery limit. Changes nothing.
  *
  * @param minCount the wanted size of a peek. If it needs a dead-letter queue, measuring that can take seconds.
- * @param isRemoval whether the peeked messages are removed next, so that they must not be delayed
+ * @param keepsOrder whether the temporary policy should also keep the messages from being delayed or put at the tail
  */
-export async function planPeek(client: HttpClient, queue: Queue, minCount = 0, isRemoval = false): Promise<PeekPlan> {
+export async function planPeek(
+  client: HttpClient,
+  queue: SourceQueue,
+  minCount = 0,
+  keepsOrder = false,
+): Promise<PeekPlan> {
   if (queue.type !== 'quorum') return plainPeek
   const rules = await fetchPolicyRules(client, queue.vhost)
   const retentions = listPermanentRetentions(queue, rules)
   const limits = retentions.map((each) => each.limit('delivery-limit'))
   const retryDelay = findRetryDelay(retentions)
   const raising = toDeliveryLimitPlan(queue, rules)
-  const wanted = isRemoval ? suspendRetryDelay(raising, queue, rules) : {...raising, retryDelay}
+  const wanted = keepsOrder
+    ? suspendRetryDelay(addMissingLimit(raising, queue, rules), queue, rules)
+    : {...raising, retryDelay}
   const reason = wanted.temporaryPolicy && (await checkTag(client, {purpose: 'raise it meanwhile', tag: 'policymaker'}))
   const withoutPolicy = raising.temporaryPolicy ? toRiskyPlan(queue, `and ${reason}`) : raising
+  const feasible = reason ? {...withoutPolicy, retryDelay} : wanted
   const plan: PeekPlan = {
     ...plainPeek,
-    ...(reason ? {...withoutPolicy, retryDelay} : wanted),
+    ...feasible,
     hasRetryDelay: retryDelay !== undefined,
     limit: Math.min(...new Set(limits)),
     uncounted: supports(rules.version, 'uncountedRequeues') ? smallPeekCount : 0,
-    reorders: findReordering(rules.version, limits),
+    reorders: requeuesAtTail(feasible, queue, rules) ? 'all' : 'redelivered',
+    orderedCount: supports(rules.version, 'requeueAtTail') ? smallPeekCount : oldSmallPeekCount,
   }
   if (!plan.risk) return plan
   const maxCount = plan.limit === 0 ? 0 : smallPeekCount
@@ -93,9 +112,16 @@ export async function planPeek(client: HttpClient, queue: Queue, minCount = 0, i
 export const findPeekDelay = ({retryDelay, uncounted}: PeekPlan, count: number): RetryDelay | undefined =>
   retryDelay?.includesNacks || count > uncounted ? retryDelay : undefined
 
-function findReordering(version: string, limits: readonly number[]): PeekPlan['reorders'] {
-  if (!supports(version, 'requeueAtTail')) return 'requeued'
-  return limits.every(Number.isFinite) ? 'redelivered' : 'all'
+function requeuesAtTail({temporaryPolicy}: DeliveryLimitPlan, queue: SourceQueue, rules: PolicyRules): boolean {
+  const retentions = listPermanentRetentions(queue, rules, temporaryPolicy && [temporaryPolicy])
+  const isUnlimited = retentions.some((each) => !Number.isFinite(each.limit('delivery-limit')))
+  return isUnlimited && supports(rules.version, 'requeueAtTail')
+}
+
+/** Any delivery limit, however high, keeps a queue from requeueing at its tail. */
+function addMissingLimit(plan: DeliveryLimitPlan, queue: SourceQueue, rules: PolicyRules): DeliveryLimitPlan {
+  const temporaryPolicy = requeuesAtTail(plan, queue, rules) && copyPolicy(queue, rules)
+  return temporaryPolicy ? {...plan, temporaryPolicy} : plan
 }
 
 /**

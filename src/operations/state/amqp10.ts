@@ -40,10 +40,6 @@ export async function hasAmqp10Clients(client: HttpClient, vhost: string): Promi
   return observations.get(vhost) === true
 }
 
-/** Says, as a clause, why a backup would alter the messages of a virtual host; `undefined` if nothing shows that. */
-export const findAmqp10BackupLoss = async (client: HttpClient, vhost: string): Promise<string | undefined> =>
-  (await hasAmqp10Clients(client, vhost)) ? describeAmqp10Loss(vhost) : undefined
-
 /**
  * Says, as a clause, why shovels cannot use the protocol `local`, which converts no message; `undefined` if they can. Such a
  * shovel logs in, which works without storing a password only for an internal user.

@@ -19,9 +19,3 @@ export async function describeDelayed(client: HttpClient, {vhost, name}: Resourc
   const otherCause = count === undefined ? ' or waiting to be dead-lettered' : ''
   return `${pluralize(count ?? withheld, 'message is', 'messages are')} delayed for a retry${otherCause}`
 }
-
-/** Warns if a command that wants `wanted` messages of a queue gets fewer, and leaves delayed ones behind. */
-export async function warnOfDelayed(client: HttpClient, queue: ResourceRef, depth: QueueDepth, wanted: number) {
-  const reason = depth.messages_ready < wanted && (await describeDelayed(client, queue, depth))
-  if (reason) client.warn(`${reason}, and will remain in '${queue.name}'. Run the command again after the delay.`)
-}

@@ -17,7 +17,7 @@ import {
 } from '../../helpers/intercepting_proxy.js'
 import {startNode} from '../../helpers/live/dedicated_brokers.js'
 import {collectOutcome, FaultProxy} from '../../helpers/live/fault_proxy.js'
-import {drainQueue, fillQueue, rejectAll} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueue, rejectAll, requeueHead} from '../../helpers/live/queue_messages.js'
 import {RandomKiller} from '../../helpers/live/random_kills.js'
 import {waitForMessages} from '../../helpers/live/statistics.js'
 import {asRmqctl, evalErlang, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
@@ -129,7 +129,7 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
       await declare('killed', type)
       await fillQueue(broker, vhost, 'killed', 1000)
       const child = spawnInShell('exec "$@" > "$file"', [...backup, '1000', 'killed'], watched)
-      // The messages are taken in 16 chunks, with two requests each.
+      // The messages are taken in at least 16 chunks, with two requests each.
       const {moment, stderr} = await killer.kill(child, 28, signal)
       expect(moment, stderr).toBeDefined()
       if (signal === 'SIGKILL') await closeAbandonedConnections()
@@ -180,7 +180,7 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
         if (message) consumedByOther.push(message.content.toString())
       }
     })()
-    const {exitCode} = await inShell('"$@" > "$file"', [...backup, '900', 'shared'])
+    const {exitCode} = await inShell('"$@" > "$file"', [...backup, '900', '--allow-data-loss', 'shared'])
     isStopped = true
     await reading
     await connection.close()
@@ -199,10 +199,13 @@ describe.runIf(isVersionAtLeast('3.13'))('get_messages --remove from a quorum qu
     await fillQueue(broker, vhost, 'unlimited', 1000)
   })
 
-  it('removes no part of it, since a full disk would lose messages', async () => {
+  it('keeps the rest in order if the disk fills up', async () => {
     const {exitCode, stderr} = await inShell('ulimit -f 40; "$@" > "$file"', [...backup, '999', 'unlimited'])
-    expect((await drainQueue(broker, vhost, 'unlimited')).sort(byNumber)).toEqual(numbers(1000))
-    expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: expect.stringContaining('reorders its messages')})
+    const taken = Number(/^(\d+) messages were removed/.exec(stderr)?.[1])
+    expect([...payloadsIn(file).slice(0, taken), ...(await drainQueue(broker, vhost, 'unlimited'))]).toEqual(
+      numbers(1000),
+    )
+    expect(exitCode).toBe(74)
   })
 
   it.each([[[]], [['--allow-data-loss']]])('saves all messages in order with %j', async (options) => {
@@ -216,18 +219,19 @@ describe.runIf(isVersionAtLeast('3.13'))('get_messages --remove from a quorum qu
 describe('get_messages --remove from a quorum queue with redelivered messages', () => {
   beforeEach(async () => {
     await declare('returned', 'quorum')
+    // Without a limit, 3.10.8 puts rejected messages at the tail.
+    await rmqctl('set_policy', 'returned', '^returned$', '{"delivery-limit": 20}')
     await fillQueue(broker, vhost, 'returned', 30)
-    await rmqctl('get_messages', '--count', '20', 'returned')
+    await requeueHead(broker, vhost, 'returned', 20, 1)
   })
 
-  it.each([20, 25, 30])('saves exactly the %d messages that it removes, in order', async (count) => {
+  it.each([5, 20, 25, 30])('saves exactly the %d messages that it removes, in order', async (count) => {
     rmSync(file, {force: true})
     const args = ['get_messages', '-p', vhost, '--remove', '--count', `${count}`, '--output-file', file, 'returned']
     const {exitCode, stderr} = await runRmqctl(broker, args, asRmqctl)
     expect(exitCode, stderr).toBe(0)
-    // 3.10.8 has shuffled them already.
-    expect(isVersionAtLeast('3.13') ? payloadsIn(file) : payloadsIn(file).sort(byNumber)).toEqual(numbers(count))
-    expect((await drainQueue(broker, vhost, 'returned')).sort(byNumber)).toEqual(numbers(30).slice(count))
+    expect([...payloadsIn(file), ...(await drainQueue(broker, vhost, 'returned'))]).toEqual(numbers(30))
+    expect(payloadsIn(file)).toHaveLength(count)
     expect(stderr).toMatch(count === 30 ? /^$/ : `the file omits ${30 - count} more messages`)
   })
 
@@ -235,16 +239,6 @@ describe('get_messages --remove from a quorum queue with redelivered messages', 
     const outcome = await inShell('"$@" > "$file"', [...backup, '1', '--allow-data-loss', 'returned'])
     expect(outcome).toMatchObject({exitCode: 0, stderr: ''})
     expect([...payloadsIn(file), ...(await drainQueue(broker, vhost, 'returned'))].sort(byNumber)).toEqual(numbers(30))
-  })
-
-  it('removes nothing if there are more of them than --count', async () => {
-    const outcome = await inShell('"$@"', [...backup, '5', 'returned'])
-    expect((await drainQueue(broker, vhost, 'returned')).sort(byNumber)).toEqual(numbers(30))
-    expect(outcome).toEqual({
-      exitCode: 65,
-      stdout: '',
-      stderr: expect.stringContaining('reorders redelivered messages'),
-    })
   })
 })
 

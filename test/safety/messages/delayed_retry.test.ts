@@ -39,20 +39,26 @@ const apply = (definitions: object, ...options: string[]) =>
 const replaceJobs = (vhost: string) => apply({queues: [{vhost, name: 'jobs', type: 'classic'}]}, '--replace')
 
 describe.concurrent('delayed retry', {timeout: 180_000}, () => {
-  it.for([
-    [{}, 3],
-    [{'x-delayed-retry-type': 'returned'}, 3],
-    [{'x-delayed-retry-type': 'failed'}, 0],
-    [{'x-delivery-limit': -1}, 3],
-  ] as const)(
-    'get_messages warns exactly if it delays messages, with %j',
-    async ([args, delayed], {isolatedVhost, expect}) => {
-      const {vhost, rmqctl} = isolatedVhost
+  it.for([{}, {'x-delayed-retry-type': 'returned'}, {'x-delayed-retry-type': 'failed'}, {'x-delivery-limit': -1}])(
+    'get_messages delays no message, with %j',
+    async (args, {isolatedVhost: {vhost, rmqctl}, expect}) => {
       await addJobs(vhost, 5, args)
-      const {exitCode, stderr} = await rmqctl('get_messages', 'jobs', '--count=3')
-      expect([exitCode, stderr.includes('for 10 minutes')]).toEqual([0, delayed > 0])
-      await fillQueue(broker, vhost, 'jobs', 1)
-      await awaitCounts(vhost, 6 - delayed, delayed)
+      expect(await rmqctl('get_messages', 'jobs', '--count=3')).toMatchObject({exitCode: 0, stderr: ''})
+      expect(await drainQueue(broker, vhost, 'jobs')).toEqual(listIds(5))
+    },
+  )
+
+  it.for([
+    [5, 3],
+    [2, 0],
+  ])(
+    'a backup of %i messages, of which 2 are ready, exits with %i',
+    async ([count, exitCode], {isolatedVhost, expect}) => {
+      await addDelayed(isolatedVhost.vhost)
+      const outcome = await isolatedVhost.rmqctl('get_messages', 'jobs', '--remove', '--json', `--count=${count}`)
+      expect(JSON.parse(outcome.stdout)).toMatchObject([{payload: '3'}, {payload: '4'}])
+      expect([outcome.exitCode, outcome.stderr.includes('3 messages are delayed')]).toEqual([exitCode, exitCode === 3])
+      await awaitCounts(isolatedVhost.vhost, 0, 3)
     },
   )
 

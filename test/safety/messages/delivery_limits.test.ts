@@ -116,7 +116,7 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
   })
 
   const peeks = {
-    get_messages: (vhost: string) => ['get_messages', '-p', vhost, '--count', '100', source],
+    get_messages: (vhost: string) => ['get_messages', '-p', vhost, '--count', '9', source],
     'rabbitmqadmin get': (vhost: string) => [
       '--script-name',
       'rabbitmqadmin',
@@ -154,7 +154,7 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
   }
 
   it.for([
-    ['get_messages', source, '--count=100'],
+    ['get_messages', source, '--count=100', '--allow-data-loss'],
     ['move_messages', source, 'to', '--count=10'],
   ])('may go to a dead-letter queue during %s', async (args, {isolatedVhost: {vhost, rmqctl, declare}}) => {
     await declare('dead')
@@ -164,24 +164,24 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
     expect([...(await drainBoth(vhost)), ...(await drainQueue(broker, vhost, 'dead'))].sort()).toEqual(ids(100))
   })
 
-  it('can be restored after a peek without the policymaker tag', async ({isolatedVhost, onTestFinished}) => {
+  it('survive a peek by a user who can only read', async ({isolatedVhost, onTestFinished}) => {
     const {vhost, segment} = isolatedVhost
     await fillToLimit(vhost)
     await sendRequest(broker, 'PUT', '/users/peeker', {password: 's3cret', tags: 'management'})
     onTestFinished(() => sendRequest(broker, 'DELETE', '/users/peeker'))
     await sendRequest(broker, 'PUT', `/permissions/${segment}/peeker`, {configure: '', write: '', read: '.*'})
     const url = Object.assign(new URL(broker.url), {username: 'peeker', password: 's3cret'}).href
-    const {exitCode, stderr} = await isolatedVhost.rmqctl('get_messages', '--url', url, '--count=30', source)
-    expect(exitCode).toBe(isPeekCounted ? 3 : 0)
-    await restoreCopy(vhost, stderr)
+    const {exitCode} = await isolatedVhost.rmqctl('get_messages', '--url', url, '--count=9', source)
+    expect(exitCode).toBe(isPeekCounted ? 2 : 0)
     expect(await drainBoth(vhost)).toEqual(ids(100))
   })
 
-  it('are reported as dropped by a large peek with --allow-data-loss', async ({isolatedVhost: {vhost, rmqctl}}) => {
+  it('are published back after a large peek with --allow-data-loss', async ({isolatedVhost: {vhost, rmqctl}}) => {
     await fillToLimit(vhost, {'x-delivery-limit': 1})
     const {stdout, stderr} = await rmqctl('get_messages', '--raw', '--count', '100', '--allow-data-loss', source)
     expect(stdout.trimEnd().split('\n').sort()).toEqual(ids(100))
-    expect(stderr).toContain('dropped or dead-lettered')
+    expect(stderr).toContain('published back')
+    expect([...new Set(await drainBoth(vhost))]).toEqual(ids(100))
   })
 
   it('survive a get_messages that loses its connection', async ({isolatedVhost: {vhost, rmqctl}, onTestFinished}) => {
@@ -191,10 +191,10 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
     const url = await proxy.http(async (request, response) => {
       if (!request.url?.endsWith('/get')) return passThrough(request, response, proxy)
       // The messages of an aborted request return as failed deliveries. A real abort is a race of a few milliseconds.
-      await requeueHead(broker, vhost, source, 10, 1)
+      await requeueHead(broker, vhost, source, 9, 1)
       response.destroy()
     })
-    const {stderr} = await rmqctl('get_messages', '--url', url, '--count', '10', '--timeout', '30', source)
+    const {stderr} = await rmqctl('get_messages', '--url', url, '--count', '9', '--timeout', '30', source)
     expect(await drainBoth(vhost)).toEqual(ids(100))
     expect(stderr).toContain('Delete it later with clear_policy')
   })

@@ -1,3 +1,6 @@
+import {mkdtempSync, rmSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {dirname, join} from 'node:path'
 import {describe, expect, onTestFinished} from 'vitest'
 
 import {callApi} from '../../helpers/broker/api.js'
@@ -213,13 +216,20 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
     },
   )
 
-  it('are the subject of a warning in a backup', async ({isolatedVhost}) => {
+  it('are not removed by a backup, and make a copy inexact', async ({isolatedVhost}) => {
     const {vhost, segment, rmqctl, declare} = isolatedVhost
     await declare('q')
     await connect(vhost)
     await waitForClient(segment)
-    const backup = await rmqctl('get_messages', '--remove', '--formatter', 'json_stream', 'q')
-    expect(backup.stderr).toContain(`vhost '${vhost}' has AMQP 1.0 clients`)
+    const backUp = () => rmqctl('get_messages', '--remove', '--formatter', 'json_stream', 'q')
+    expect(await backUp()).toMatchObject({exitCode: 0})
+    await fillQueue(broker, vhost, 'q', 1)
+    const stderr = expect.stringContaining(`vhost '${vhost}' has AMQP 1.0 clients`)
+    expect(await backUp()).toMatchObject({exitCode: 2, stderr})
+    const file = join(mkdtempSync(join(tmpdir(), 'rmqctl-test-')), 'copy.jsonl')
+    expect(await rmqctl('get_messages', '--output-file', file, 'q')).toMatchObject({exitCode: 3, stderr})
+    rmSync(dirname(file), {recursive: true})
+    expect(await drainQueue(broker, vhost, 'q')).toEqual(['0'])
   })
 
   it('stop such a move if they have a UUID as an application property, which is not printed', async ({

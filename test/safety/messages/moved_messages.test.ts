@@ -1,5 +1,5 @@
 import amqp from 'amqplib'
-import {describe} from 'vitest'
+import {describe, vi} from 'vitest'
 
 import {it} from '../../helpers/live/isolated_vhost.js'
 import {drainQueue, fillQueue, rejectAll} from '../../helpers/live/queue_messages.js'
@@ -34,8 +34,6 @@ async function takeKeys(vhost: string, queue: string): Promise<string[][]> {
 
 describe.concurrent.each(['classic', 'quorum'])('messages in a %s queue', {timeout: 180_000}, (type) => {
   const typed = {'x-queue-type': type}
-  // On 3.10, a peek at several would shuffle them.
-  const few = type === 'quorum' && !isVersionAtLeast('3.13.7') ? 1 : 5
   const tooManyToRead = type === 'quorum' ? 40 : 1010
 
   async function addReports(vhost: string, routedKey: string): Promise<void> {
@@ -63,11 +61,11 @@ describe.concurrent.each(['classic', 'quorum'])('messages in a %s queue', {timeo
     const {vhost, rmqctl} = isolatedVhost
     await addReports(vhost, 'order.paid')
     await bind(vhost, 'amq.topic', 'jobs', 'order.*')
-    await publish(vhost, Array(few).fill('order.paid'))
+    await publish(vhost, Array(5).fill('order.paid'))
     expect(await rmqctl('move_messages', 'jobs', 'reports')).toMatchObject({exitCode: 0, stderr: ''})
-    await rejectAll(broker, vhost, 'reports', few)
-    await waitForMessages(broker, vhost, 'dead', few)
-    expect(await drainQueue(broker, vhost, 'dead')).toEqual(listIds(few))
+    await rejectAll(broker, vhost, 'reports', 5)
+    await waitForMessages(broker, vhost, 'dead', 5)
+    expect(await drainQueue(broker, vhost, 'dead')).toEqual(listIds(5))
   })
 
   it('with their own expiration are moved only to a queue that dead-letters them', async ({isolatedVhost, expect}) => {
@@ -110,7 +108,7 @@ describe.concurrent.each(['classic', 'quorum'])('messages in a %s queue', {timeo
 
   it.for([
     ['the only binding has a literal key', 'order.paid', Array(tooManyToRead).fill('order.paid'), undefined],
-    ['a peek shows one key', 'order.*', Array(few).fill('order.paid'), undefined],
+    ['a peek shows one key', 'order.*', Array(5).fill('order.paid'), undefined],
     ['dead-lettering has kept them', 'order.*', ['order.paid', 'order.new'], {'x-dead-letter-exchange': 'amq.fanout'}],
   ] as const)('are requeued with their keys if %s', async ([, bindingKey, keys, args], {isolatedVhost, expect}) => {
     const {vhost, rmqctl} = isolatedVhost
@@ -126,6 +124,26 @@ describe.concurrent.each(['classic', 'quorum'])('messages in a %s queue', {timeo
     expect(await rmqctl('requeue_messages', 'dead', '--yes')).toMatchObject({exitCode: 0})
     expect(await takeKeys(vhost, 'orders')).toEqual(withIds(['dead', 'dead']))
   })
+})
+
+it('a peek before a move keeps the order of redelivered messages', async ({isolatedVhost, expect}) => {
+  const {vhost, rmqctl} = isolatedVhost
+  for (const name of ['dead', 'parked']) await declare(vhost, name)
+  await declare(vhost, 'jobs', {'x-queue-type': 'quorum', ...deadLetterTo('dead')})
+  await rmqctl('set_policy', 'limit', '^jobs$', '{"delivery-limit": 20}')
+  await fillQueue(broker, vhost, 'jobs', 60)
+  const connection = await amqp.connect(`${broker.amqpUrl}/${encodeURIComponent(vhost)}`)
+  const channel = await connection.createChannel()
+  const held = []
+  while (held.length < 45) held.push((await channel.get('jobs')) as amqp.GetMessage)
+  // The queue would shuffle a burst.
+  for (const [index, message] of held.entries()) {
+    channel.reject(message, true)
+    await vi.waitUntil(async () => (await channel.checkQueue('jobs')).messageCount === 16 + index, {timeout: 30_000})
+  }
+  await connection.close()
+  const {stdout} = await rmqctl('move_messages', 'jobs', 'parked', '--count=10')
+  expect([stdout, await drainQueue(broker, vhost, 'parked')]).toEqual(['10 messages moved\n', listIds(10)])
 })
 
 it('an expired message is not moved to a delay queue that would drop it as a cycle', async ({

@@ -259,6 +259,8 @@ it('guards every command that can succeed in part, except those that need no gua
   expect(unguarded.sort()).toEqual([
     // Each line has its own guards.
     'batch',
+    // It reads one queue, and saves each message before it removes it.
+    'get_messages',
     // It requires all nodes to be running before each step.
     'rolling_restart',
     // It behaves as in rabbitmqctl.

@@ -64,6 +64,23 @@ export async function publish(client: HttpClient, vhost: string, {exchange, ...m
   }
 }
 
+/**
+ * Whether the user may write to the default exchange: `POST /api/exchanges/{vhost}/amq.default/publish`. Only administrators
+ * can read permissions, so this sends an invalid message, which the broker rejects and logs after it has checked them.
+ */
+export async function mayPublish(client: HttpClient, vhost: string): Promise<boolean> {
+  const properties = {expiration: 'rmqctl checks the write permission'}
+  const message = {routing_key: '', properties, payload: '', payload_encoding: 'string'}
+  try {
+    await client.postReadOnly(path`/exchanges/${vhost}/amq.default/publish`, message)
+    return true
+  } catch (error) {
+    // A refusal that names a virtual host or a user with non-ASCII characters becomes a 500 (seen on 4.2.5).
+    if (!HttpError.is(error, 400, 401, 403, 500)) throw error
+    return HttpError.is(error, 400) && !/^403 /.test(error.reason)
+  }
+}
+
 async function toPublishError(
   client: HttpClient,
   vhost: string,

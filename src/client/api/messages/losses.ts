@@ -1,6 +1,8 @@
 import {Float} from '../../../lib/float.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
+import type {HttpClient} from '../../http/client.js'
 import {findAmbiguousEntry, isBinary} from '../../table_values.js'
+import * as session from '../session/index.js'
 import type {Message, MessageProperties, ReceivedMessage} from './index.js'
 
 /** The API cannot publish null, and returns it as `undefined`. It replaces non-UTF-8 bytes with a description. */
@@ -59,15 +61,8 @@ export function omitUnpublishable(table: JsonObject): JsonObject {
 /** The largest request body that every RabbitMQ version accepts. */
 const maxRequestBytes = 8_000_000
 
-/**
- * Returns why republishing a message may fail or alter it, or `undefined` if no reason is known.
- *
- * @param findUser returns the name of the user that would publish it; called only if the message has a `user_id`
- */
-export async function findRestoreBlocker(
-  message: ReceivedMessage,
-  findUser: () => Promise<string>,
-): Promise<string | undefined> {
+/** Returns why republishing a message as the current user may fail or alter it, or `undefined` if no reason is known. */
+export async function findRestoreBlocker(client: HttpClient, message: ReceivedMessage): Promise<string | undefined> {
   const {headers = {}, ...properties} = getProperties(message)
   const {exchange, routing_key, payload} = message
   for (const [name, value] of Object.entries({...properties, exchange, routing_key})) {
@@ -86,7 +81,7 @@ export async function findRestoreBlocker(
   if (Buffer.byteLength(JSON.stringify(payload)) + 100_000 > maxRequestBytes)
     return 'it is larger than the 8 MB that the management API can publish'
   const {user_id: user} = properties
-  return user === undefined || user === (await findUser())
+  return user === undefined || user === (await session.whoami(client)).name
     ? undefined
     : `its user_id is '${user}', and only this user can publish it again`
 }

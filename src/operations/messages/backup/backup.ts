@@ -1,15 +1,18 @@
 import type {ReceivedMessage} from '../../../client/api/messages/index.js'
 import {findRestoreBlocker} from '../../../client/api/messages/losses.js'
-import * as session from '../../../client/api/session/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {pluralize} from '../../../lib/text.js'
+import type {Queue} from '../../../model/queue.js'
 import type {Context} from '../../../output/context.js'
 import {flushDurably} from '../../../output/delivery.js'
 import type {Io} from '../../../output/io.js'
 import {type BackupFile, BackupFileError} from './backup_file.js'
 import {Drain, type DrainOptions} from './drain.js'
+import {returnExceeded} from './exceeded_messages.js'
 
-export interface BackupOptions extends Omit<DrainOptions, 'save' | 'savesToFile' | 'findBlocker'> {
+export interface BackupOptions
+  extends Omit<DrainOptions, 'vhost' | 'name' | 'save' | 'savesToFile' | 'findBlocker' | 'returnExceeded'> {
+  queue: Queue
   print: (messages: ReceivedMessage[]) => Promise<void>
   /** The file to which the messages are written instead of being printed. */
   file?: BackupFile | undefined
@@ -21,24 +24,25 @@ export interface BackupOptions extends Omit<DrainOptions, 'save' | 'savesToFile'
  * Prints messages, or writes them to `file`, and then removes them from the queue. If the process is interrupted,
  * reports how many were removed.
  *
- * @returns the number of messages that were ready in the queue after the last removal; `undefined` if that found no
- *   message, or there was no removal
  * @throws ToolError (65) if `isBackup` is set and a later restore could not republish the next message intact; see also
  *   `Drain.run`
  */
 export async function backUpMessages(
   client: HttpClient,
   context: Context,
-  {print, file, isBackup, ...options}: BackupOptions,
-): Promise<number | undefined> {
+  {queue, print, file, isBackup, ...options}: BackupOptions,
+): Promise<Pick<Drain, 'removed' | 'remainingCount'>> {
   const {io, shutdown} = context
-  const {name} = options
+  const {vhost, name} = queue
   const drain = new Drain(client, {
     ...options,
+    vhost,
+    name,
     save: (batch) => (file ? file.append(batch) : print(batch).then(() => flushDurably(context))),
     savesToFile: file !== undefined,
+    returnExceeded: (exceeded) => returnExceeded(client, io, {queue, plan: options.plan}, exceeded),
     findBlocker: async (message) => {
-      const reason = isBackup && (await findRestoreBlocker(message, async () => (await session.whoami(client)).name))
+      const reason = isBackup && (await findRestoreBlocker(client, message))
       return reason
         ? `the next message of '${name}' could not be restored: ${reason}. Use move_messages to keep it intact, or add --allow-data-loss.`
         : undefined
@@ -57,17 +61,17 @@ export async function backUpMessages(
     // Otherwise the process could exit before the shutdown hook has written the recovery file.
     await reporting
     removeShutdownHook()
-    warnOfDifferences(io, drain, name)
+    warnOfDifferences(io, drain, name, options.isLossAllowed)
   }
-  return drain.remainingCount
+  return drain
 }
 
-function warnOfDifferences(io: Io, {missedCount, exceededCount}: Drain, name: string): void {
+function warnOfDifferences(io: Io, {missedCount, exceededCount}: Drain, name: string, isLossAllowed: boolean): void {
   if (exceededCount > 0)
     io.warn(
       `Warning: '${name}' has itself dropped or dead-lettered ${exceededCount} of these messages, at its delivery limit.`,
     )
-  if (missedCount > 0)
+  if (missedCount > 0 && isLossAllowed)
     io.warn(
       `Warning: this command did not remove ${missedCount} of these messages, because the head of '${name}' changed after they were read. They may still be in the queue.`,
     )

@@ -1,13 +1,11 @@
-import {createHash} from 'node:crypto'
 import * as messages from '../../../client/api/messages/index.js'
-import {getProperties} from '../../../client/api/messages/losses.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {getOrCompute} from '../../../lib/collections.js'
 import {AlreadyReported, HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
-import {type Json, toCanonicalJson} from '../../../lib/json.js'
 import {pluralize} from '../../../lib/text.js'
-import {findPeekDelay, type Peek, type PeekPlan, selectExceeded} from '../peek.js'
+import {fingerprintMessage, OrderedPeek} from '../ordered_peek.js'
+import {findPeekDelay, type Peek, type PeekPlan, plainPeek} from '../peek.js'
 import {BackupFileError} from './backup_file.js'
+import {createLossError} from './exceeded_messages.js'
 import {RecoveryBuffer} from './recovery_buffer.js'
 
 type Received = messages.ReceivedMessage
@@ -25,7 +23,12 @@ export interface DrainOptions {
   savesToFile: boolean
   /** Returns the reason why a message must stay in the queue, or `undefined` if it may be removed. */
   findBlocker: (message: Received) => Promise<string | undefined>
-  /** Whether messages may be removed first and saved afterwards, if a peek would delay them or put them at the tail. */
+  /** Handles messages beyond `count` that a peek has pushed over the delivery limit; see `returnExceeded`. */
+  returnExceeded: (messages: Received[]) => Promise<number>
+  /**
+   * Whether messages may be removed first and saved afterwards: if a peek would delay them or put them at the tail, and
+   * if the head of the queue keeps changing.
+   */
   isLossAllowed: boolean
   plan: PeekPlan
   peek: Peek
@@ -40,22 +43,16 @@ interface PeekResult {
 const chunkLimits = {messages: 100, bytes: 8_000_000}
 
 /**
- * The most messages to peek at in a queue that puts requeued messages at its tail. Such a queue keeps its order only if it
- * is read whole in one request, for which the broker holds all messages in memory.
- */
-const maxWholeQueue = 1000
-
-/**
  * Removes messages from a queue in chunks. The HTTP API cannot fetch messages and acknowledge them in a later request,
  * so each chunk is first fetched and requeued, then saved, and only then removed. `DrainOptions.isLossAllowed`
  * describes the exception.
  *
- * With competing consumers, the removed messages may differ from the saved ones. A removed message that was not saved
- * beforehand is saved afterwards.
+ * If a client, a TTL or a priority changes the head in between, the removed messages differ from the saved ones. Those
+ * that were not saved beforehand are saved afterwards, and the removal stops.
  */
 export class Drain {
   removed = 0
-  /** The number of messages that were ready in the queue after the last removal. */
+  /** The number of messages that were ready in the queue after the last removal; `undefined` if that found none. */
   remainingCount: number | undefined
   /** The number of messages that were saved but not removed, for example because another consumer took them first. */
   missedCount = 0
@@ -63,7 +60,9 @@ export class Drain {
   exceededCount = 0
   /** The messages that have left the queue and are not saved yet. */
   #unsaved: Received[] = []
-  #removesFirst: boolean
+  /** The messages at the head of the queue that a peek has shown, and that are not saved yet. */
+  #upcoming: Received[] = []
+  readonly #removesFirst: boolean
   /** The number of messages that are saved but not yet removed, by fingerprint. */
   readonly #pendingRemoval = new Map<string, number>()
   readonly recoveryBuffer = new RecoveryBuffer()
@@ -96,11 +95,13 @@ export class Drain {
    *
    * @throws BackupFileError if the backup file cannot be written
    * @throws the error given to `stop`, in place of the next request
+   * @throws ToolError (3) if the removed messages were not the saved ones
    * @throws ToolError if a request fails or a message must stay in the queue. If any messages were removed, or may have
    *   been, the error says so.
    */
   async run(): Promise<void> {
-    const {count, isChunked} = this.#options
+    const {count, isChunked, plan} = this.#options
+    const maxChunkSize = this.#removesFirst ? chunkLimits.messages : plan.orderedCount
     let chunkSize = isChunked ? 1 : count
     while (this.#wantedCount > 0) {
       const peeked = this.#removesFirst ? undefined : await this.#peek(chunkSize)
@@ -108,115 +109,94 @@ export class Drain {
         chunkSize = 1
         continue
       }
-      if (peeked) await this.#save(peeked.chunk)
-      else this.#removesFirst = true
-      if (this.#interruption) throw this.#interruption
-      const size = peeked?.chunk.length ?? Math.min(chunkSize, this.#wantedCount)
-      const removed = size > 0 ? await this.#remove(size).finally(() => this.#save([])) : []
-      // Another peek would count toward the delivery limit of messages that are not saved.
-      if (peeked?.blocker)
-        throw this.#addProgressToError(new ToolError(`${peeked.blocker}${this.#describeAttempt()}`, 'dataError'))
+      const removed = await this.#saveAndRemove(peeked, chunkSize)
       if (removed.length === 0 || !isChunked) break
-      chunkSize = nextChunkSize(chunkSize, removed)
+      chunkSize = Math.min(nextChunkSize(chunkSize, removed), maxChunkSize)
     }
     await this.#save([])
   }
 
-  /**
-   * @returns `'too large'` if fewer messages must be requested; `undefined` if the queue reorders peeked messages, and
-   *   the caller may remove them first
-   */
-  async #peek(count: number): Promise<PeekResult | 'too large' | undefined> {
-    const {isChunked, isLossAllowed, plan} = this.#options
+  /** Without `peeked`, removes up to `chunkSize` messages and then saves them. @throws as `run` does */
+  async #saveAndRemove(peeked: PeekResult | undefined, chunkSize: number): Promise<Received[]> {
+    const {name, isLossAllowed} = this.#options
+    if (peeked) await this.#save(peeked.chunk)
+    if (this.#interruption) throw this.#interruption
+    const size = peeked?.chunk.length ?? Math.min(chunkSize, this.#wantedCount)
+    const removed = size > 0 ? await this.#remove(size).finally(() => this.#save([])) : []
+    if (this.missedCount > 0) {
+      if (!isLossAllowed)
+        throw this.#addProgressToError(new ToolError(describeMissed(name, this.missedCount), 'partial'))
+      this.#upcoming = []
+    }
+    // Another peek would count toward the delivery limit of messages that are not saved.
+    if (peeked?.blocker)
+      throw this.#addProgressToError(new ToolError(`${peeked.blocker}${this.#describeAttempt()}`, 'dataError'))
+    return removed
+  }
+
+  /** @returns `'too large'` if fewer messages must be requested */
+  async #peek(count: number): Promise<PeekResult | 'too large'> {
     try {
-      const firstSeen = new Map<string, number>()
-      const peeked = await (plan.reorders === 'all' ? this.#peekAtWholeQueue() : this.#peekAtHead(count, firstSeen))
-      if (!peeked) return isLossAllowed ? undefined : {chunk: [], blocker: describeReordering(this.#options)}
-      return await this.#selectChunk(peeked, firstSeen)
+      if (this.#upcoming.length === 0) this.#upcoming = await this.#peekAtHead(count)
+      return await this.#selectChunk(this.#upcoming.splice(0, Math.min(count, this.#wantedCount)))
     } catch (error) {
       if (error instanceof BackupFileError || error instanceof AlreadyReported) throw error
       await this.#save([])
-      if (error instanceof TooLarge && isChunked && count > 1) return 'too large'
+      if (error instanceof TooLarge && this.#options.isChunked && count > 1) return 'too large'
       throw this.#addProgressToError(error)
     }
   }
 
   /**
-   * Selects the messages before the first one that must stay. In a queue that shuffles them or requeues at its tail, it
-   * then selects none, because a removal might take that one.
-   *
-   * @param firstSeen the original position of each reordered message, by content hash
+   * Selects the messages before the first one that must stay. If the peek has shuffled them, it then selects none, because
+   * a removal might take that one.
    */
-  async #selectChunk(peeked: Received[], firstSeen: ReadonlyMap<string, number>): Promise<PeekResult> {
+  async #selectChunk(peeked: Received[]): Promise<PeekResult> {
     const {findBlocker, plan} = this.#options
-    const isOrderKept = plan.reorders === undefined || plan.reorders === 'redelivered'
     for (const [index, message] of peeked.entries()) {
       const blocker = await findBlocker(message)
-      if (blocker) return {chunk: isOrderKept ? peeked.slice(0, index) : [], blocker}
+      if (blocker) return {chunk: peeked.length <= plan.orderedCount ? peeked.slice(0, index) : [], blocker}
     }
-    if (firstSeen.size === 0) return {chunk: peeked}
-    const ranks = new Map(peeked.map((each) => [each, firstSeen.get(fingerprintMessage(each)) ?? firstSeen.size]))
-    return {chunk: peeked.toSorted((a, b) => Number(ranks.get(a)) - Number(ranks.get(b)))}
+    return {chunk: peeked}
   }
 
-  /**
-   * A quorum queue may reorder its redelivered messages on each peek, so that a removal takes others. The peek is then
-   * repeated with twice the count until it covers them all.
-   *
-   * @param firstSeen is filled with the original position of each reordered message, by content hash
-   * @returns `undefined` if more are redelivered than are to be removed, or than one request may safely requeue
-   */
-  async #peekAtHead(initialCount: number, firstSeen: Map<string, number>): Promise<Received[] | undefined> {
-    const {reorders, maxCount} = this.#options.plan
-    let peeked = await this.#fetchAndRequeue(initialCount)
-    while (reorders && peeked.at(-1)?.redelivered && peeked.at(-1)?.message_count !== 0) {
-      const {exceededCount} = this
-      const next = await this.#fetchAndRequeue(2 * peeked.length)
-      const fingerprints = peeked.map(fingerprintMessage)
-      const repeated = next.slice(0, peeked.length).map(fingerprintMessage)
-      // The same messages come first again only if no other redelivered one was behind them.
-      if (repeated.sort().join() === fingerprints.toSorted().join()) return next
-      const isLargest = peeked.length >= Math.min(this.#wantedCount, maxCount)
-      if (isLargest && exceededCount === this.exceededCount) return undefined
-      for (const fingerprint of fingerprints) getOrCompute(firstSeen, fingerprint, () => firstSeen.size)
-      peeked = next
-    }
-    return peeked
-  }
-
-  /** @returns `undefined` if the queue has more messages than are to be removed, or than `maxWholeQueue` */
-  async #peekAtWholeQueue(): Promise<Received[] | undefined> {
-    const [head] = await this.#fetchAndRequeue(1)
-    if (!head?.message_count) return head ? [head] : []
-    if (head.message_count >= Math.min(this.#wantedCount, maxWholeQueue)) return undefined
-    const peeked = await this.#fetchAndRequeue(head.message_count + 1)
-    const last = peeked.at(-1)
-    if (last?.message_count !== 0) return undefined
-    // The first peek usually puts the head at the tail, but occasionally leaves it in place (seen on 4.3.6 under load).
-    const isHeadAtTail = fingerprintMessage(last) === fingerprintMessage(head)
-    return isHeadAtTail ? [last, ...peeked.slice(0, -1)] : peeked
-  }
-
-  /**
-   * Returns the messages that are back in the queue, and records those that exceeded its delivery limit as removed.
-   * From RabbitMQ 4.3, that cannot be detected, and all are returned.
-   */
-  async #fetchAndRequeue(maxCount: number): Promise<Received[]> {
-    const {plan, peek, isChunked} = this.#options
+  /** Returns the messages at the head, which may be more than `maxCount`, without those that exceeded the delivery limit. */
+  async #peekAtHead(maxCount: number): Promise<Received[]> {
+    const {plan} = this.#options
     while (this.#wantedCount > 0) {
-      if (this.#interruption) throw this.#interruption
-      const count = Math.min(maxCount, this.#wantedCount, plan.maxCount)
-      const peeked = await peek(() => messages.get(this.#client, this.#options, {count, ackMode: 'keep'}))
-      // From 4.3, the delivery count does not prove that a message has left.
-      const exceeded = new Set(plan.uncounted === 0 ? selectExceeded(plan, peeked) : [])
-      if (exceeded.size === 0) return peeked
-      this.exceededCount += exceeded.size
-      this.#recordRemoval([...exceeded])
-      if (isChunked) await this.#save([])
-      await this.#assertRestorable(exceeded)
-      if (exceeded.size < peeked.length) return peeked.filter((message) => !exceeded.has(message))
+      const wantedCount = this.#wantedCount
+      const peek = new OrderedPeek({
+        // From RabbitMQ 4.3, the delivery count does not prove that a message has left.
+        plan: plan.uncounted > 0 ? {...plainPeek, reorders: plan.reorders, orderedCount: plan.orderedCount} : plan,
+        fetch: (count) => this.#fetchAndRequeue(count),
+        onExceeded: (exceeded) => this.#handleExceeded(exceeded, wantedCount),
+      })
+      const {length} = await peek.run(Math.min(maxCount, wantedCount, plan.maxCount))
+      if (length === 0 || peek.head.length > 0) return peek.head
     }
     return []
+  }
+
+  async #fetchAndRequeue(count: number): Promise<Received[]> {
+    if (this.#interruption) throw this.#interruption
+    return this.#options.peek(() => messages.get(this.#client, this.#options, {count, ackMode: 'keep'}))
+  }
+
+  /**
+   * Counts the messages among the first `wantedCount` as removed, and returns the others to the queue.
+   *
+   * @throws ToolError (3) if a message can be neither restored nor returned intact
+   */
+  async #handleExceeded(exceeded: ReadonlyMap<number, Received>, wantedCount: number): Promise<void> {
+    const {name, isChunked, isLossAllowed, returnExceeded} = this.#options
+    const wanted = [...exceeded].flatMap(([position, message]) => (position < wantedCount ? message : []))
+    const others = [...exceeded.values()].filter((message) => !wanted.includes(message))
+    this.exceededCount += wanted.length
+    this.#recordRemoval(wanted)
+    const lostCount = others.length > 0 ? await returnExceeded(others) : 0
+    if (isChunked) await this.#save([])
+    await this.#assertRestorable(wanted)
+    if (lostCount > 0 && !isLossAllowed) throw createLossError(name, lostCount)
   }
 
   /** Saves `#unsaved` and the `chunk` about to be removed, except what was saved after an earlier peek. */
@@ -269,9 +249,8 @@ export class Drain {
 
   /** Returns a sentence on the side effect of the peek, with a leading space, or '' if it had none. */
   #describeAttempt(): string {
-    const {risk, uncounted, limit, reorders} = this.#options.plan
-    if (risk && uncounted === 0) return ` Each attempt counts toward the delivery limit of ${limit}.`
-    return reorders === 'all' ? ' This attempt may have put the first message at the tail.' : ''
+    const {risk, uncounted, limit} = this.#options.plan
+    return risk && uncounted === 0 ? ` Each attempt counts toward the delivery limit of ${limit}.` : ''
   }
 
   #addProgressToError(error: unknown): unknown {
@@ -281,23 +260,12 @@ export class Drain {
   }
 }
 
-function describeReordering({name, plan: {reorders, maxCount}}: DrainOptions): string {
-  const max = reorders === 'all' ? maxWholeQueue : maxCount
-  const limit = Number.isFinite(max) ? ` (at most ${max})` : ''
-  return `the quorum queue '${name}' reorders ${reorders === 'all' ? 'its' : 'redelivered'} messages, so --count must cover them all${limit}. To remove one, see 'rmqctl help guides/messages'.`
-}
+const describeMissed = (name: string, count: number): string =>
+  `a client, a TTL or a priority has changed the head of '${name}', so rmqctl has stopped. The output has every removed message, and ${count} more that may have been consumed, have expired or still be in the queue.`
 
 function nextChunkSize(chunkSize: number, chunk: readonly Received[]): number {
   const maxPayloadLength = Math.max(...chunk.map(({payload}) => payload.length), 1)
   return Math.max(1, Math.min(2 * chunkSize, chunkLimits.messages, Math.floor(chunkLimits.bytes / maxPayloadLength)))
-}
-
-/** Returns a hash of a message that does not depend on how often it was delivered. */
-function fingerprintMessage(message: Received): string {
-  const {headers, ...properties} = getProperties(message)
-  const {exchange, routing_key, payload} = message
-  const content = [exchange, routing_key, payload, properties, messages.omitDeliveryCounts(headers)] as Json
-  return createHash('sha256').update(toCanonicalJson(content)).digest('base64')
 }
 
 const increment = (counts: Map<string, number>, key: string) => counts.set(key, (counts.get(key) ?? 0) + 1)

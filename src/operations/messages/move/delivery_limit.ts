@@ -134,15 +134,6 @@ export function suspendRetryDelay(plan: DeliveryLimitPlan, queue: SourceQueue, r
 }
 
 /**
- * Gives a quorum queue without a delivery limit one, so that it returns peeked messages to its head instead of its tail.
- * The plan is empty if it is uncertain which policy applies.
- */
-export async function planRequeueAtHead(client: HttpClient, queue: SourceQueue): Promise<DeliveryLimitPlan> {
-  const temporaryPolicy = copyPolicy(queue, await fetchPolicyRules(client, queue.vhost))
-  return temporaryPolicy ? {temporaryPolicy} : {}
-}
-
-/**
  * Checks that no operator policy gives delayed retry to the temporary quorum queue `name`. rmqctl deletes such a queue once
  * it has no ready message, and `countReady` itself would delay one.
  *
@@ -159,8 +150,12 @@ export function assertNoRetryDelay({vhost, name}: ResourceRef, rules: PolicyRule
 export const findRetryDelay = (retentions: readonly Retention[]) =>
   retentions.find((each) => each.retryDelay)?.retryDelay
 
-/** @returns `undefined` if several policies may apply */
-function copyPolicy(queue: SourceQueue, rules: PolicyRules, overrides: JsonObject = {}): NamedPolicy | undefined {
+/** Returns the policy of a queue with a raised delivery limit, or `undefined` if several policies may apply. */
+export function copyPolicy(
+  queue: SourceQueue,
+  rules: PolicyRules,
+  overrides: JsonObject = {},
+): NamedPolicy | undefined {
   const [policy, ...alternatives] = new Set(resolvePolicies(queue, rules).map((candidate) => candidate.policy))
   if (alternatives.length > 0) return undefined
   return {

@@ -1,17 +1,16 @@
 import * as messages from '../../../client/api/messages/index.js'
-import {clusterSupports} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {DryRunEnd} from '../../../client/http/guards.js'
 import {HttpError, TooLarge, ToolError} from '../../../lib/errors.js'
 import {poll} from '../../../lib/poll.js'
 import type {Context} from '../../../output/context.js'
 import {fetchDepth, type QueueDepth} from '../../state/counts.js'
-import {withPeeks} from '../peek.js'
-import {planRequeueAtHead} from './delivery_limit.js'
+import {OrderedPeek} from '../ordered_peek.js'
+import {planPeek, withPeeks} from '../peek.js'
 import {dataLossError} from './errors.js'
 import type {MoveSource} from './source.js'
 
-/** The first messages of a move, without their payloads. */
+/** The first messages of a move, with truncated payloads. */
 export interface Sample {
   /** Empty if a peek could drop, delay or reorder messages, if the API cannot return them, and in a dry run. */
   messages: messages.ReceivedMessage[]
@@ -29,6 +28,8 @@ export const maxSampleSize = ({type}: Pick<MoveSource, 'type'>): number => (type
 
 const maxPeekDurationMs = 60_000
 const requeueTimeoutMs = 5000
+/** `OrderedPeek` tells messages apart by their content, so it gets the start of each payload. */
+const distinctiveBytes = 1024
 
 /**
  * Returns a function that gives the sample for a move of `total` messages: `POST /api/queues/{vhost}/{name}/get`. Only its
@@ -77,10 +78,11 @@ async function peekAtClassicQueue(client: HttpClient, source: MoveSource, count:
 
 async function peekAtQuorumQueue(client: HttpClient, context: Context, source: MoveSource) {
   if (source.risk || source.retryDelay) return []
-  const plan = source.temporaryPolicy ? source : await planRequeueAtHead(client, source)
-  if (!plan.temporaryPolicy) return []
-  // A peek at only some of the redelivered messages would put them behind the others. 3.10 shuffles even a few.
-  const count = (await clusterSupports(client, 'requeueAtTail')) ? maxSampleSize(source) : 1
-  const request = {count, ackMode: 'keep', truncate: 0} as const
-  return withPeeks(client, context, plan, (run) => run(() => messages.get(client, source, request)))
+  const plan = await planPeek(client, source, 0, true)
+  if (plan.reorders === 'all') return []
+  return withPeeks(client, context, plan, (run) => {
+    const fetch = (count: number) =>
+      run(() => messages.get(client, source, {count, ackMode: 'keep', truncate: distinctiveBytes}))
+    return new OrderedPeek({plan, fetch}).run(plan.orderedCount)
+  })
 }

@@ -1,6 +1,11 @@
 import {expect, it} from 'vitest'
 import type {ReceivedMessage} from '../../../../src/client/api/messages/index.js'
 import {findRestoreBlocker} from '../../../../src/client/api/messages/losses.js'
+import {mockWhoami} from '../../../helpers/management.js'
+import {connectToMock} from '../../../helpers/mock_client.js'
+import {mockNetwork} from '../../../helpers/network.js'
+
+mockNetwork()
 
 it.each([
   [{properties: {message_id: 'a\ufffd'}}, 'its message_id may contain binary data'],
@@ -10,7 +15,7 @@ it.each([
   [{payload: '\ufffd', properties: {headers: {text: '\ufffd'}}}, undefined],
 ])('a replacement character in %j blocks a backup with the reason %j', async (fields, reason) => {
   const message = {exchange: '', routing_key: 'q', payload: '', properties: {}, ...fields} as ReceivedMessage
-  expect(await findRestoreBlocker(message, async () => 'guest')).toBe(reason)
+  expect(await findRestoreBlocker(connectToMock(), message)).toBe(reason)
 })
 
 it.each<[object, string]>([
@@ -20,11 +25,12 @@ it.each<[object, string]>([
   [{properties: {headers: {a: 2.15}}}, 'may be a decimal'],
   [{properties: {user_id: 'web'}}, 'only this user'],
 ])('a message with %j cannot be restored', async (fields, reason) => {
+  if (reason.includes('user')) mockWhoami(['management'])
   const message = {exchange: '', routing_key: 'q', payload: '', ...fields} as ReceivedMessage
-  expect(await findRestoreBlocker(message, async () => 'guest')).toEqual(expect.stringContaining(reason))
+  expect(await findRestoreBlocker(connectToMock(), message)).toEqual(expect.stringContaining(reason))
 })
 
 it('a message that is too large for a request cannot be restored', async () => {
   const message = {exchange: '', routing_key: 'q', payload: 'x'.repeat(8_000_000), properties: {}} as ReceivedMessage
-  expect(await findRestoreBlocker(message, async () => 'guest')).toEqual(expect.stringContaining('larger than'))
+  expect(await findRestoreBlocker(connectToMock(), message)).toEqual(expect.stringContaining('larger than'))
 })

@@ -62,3 +62,10 @@ it('a requeue is refused beside an AMQP 1.0 client before 4.2.1, unless the queu
   expect(await run('requeue_messages', 'a')).toMatchObject({exitCode: 2, stderr: expect.stringContaining('4.2.1')})
   expect(await run('requeue_messages', 'b')).toMatchObject({exitCode: 0})
 })
+
+it('a backup is refused beside an AMQP 1.0 client, unless the queue is empty', async () => {
+  const backUp = (...args: string[]) => run('get_messages', '--remove', '--json', ...args)
+  expect(await backUp('a')).toMatchObject({exitCode: 2, stderr: expect.stringContaining('AMQP 1.0 clients')})
+  expect(broker.writes).toEqual([])
+  for (const args of [['b'], ['a', '--allow-data-loss']]) expect(await backUp(...args)).toMatchObject({exitCode: 0})
+})

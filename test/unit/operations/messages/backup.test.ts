@@ -5,6 +5,7 @@ import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 import type {Message} from '../../../../src/client/api/messages/index.js'
 import {HttpClient} from '../../../../src/client/http/client.js'
 import {AlreadyReported} from '../../../../src/lib/errors.js'
+import type {Queue} from '../../../../src/model/queue.js'
 import {backUpMessages} from '../../../../src/operations/messages/backup/backup.js'
 import {BackupFile, BackupFileError} from '../../../../src/operations/messages/backup/backup_file.js'
 import {Drain, type DrainOptions} from '../../../../src/operations/messages/backup/drain.js'
@@ -21,6 +22,8 @@ import {createSettings} from '../../../helpers/settings.js'
 import {writeTemporaryFile} from '../../../helpers/stub_broker.js'
 
 mockNetwork()
+
+const queue = {vhost: '/', name: 'orders', type: 'classic', arguments: {}} as Queue
 
 let broker: FakeBroker
 let client: HttpClient
@@ -49,8 +52,7 @@ describe('a backup to a file', () => {
 
     const print = async () => void events.push('print')
     await backUpMessages(client, createTestContext(), {
-      vhost: '/',
-      name: 'orders',
+      queue,
       count: 1,
       ackMode: 'remove',
       isChunked: true,
@@ -75,7 +77,7 @@ const removal = {
   plan: plainPeek,
   peek: <T>(request: () => Promise<T>) => request(),
 } as const
-const backup = {...removal, isBackup: true, print: async () => {}}
+const backup = {...removal, queue, isBackup: true, print: async () => {}}
 
 /** Makes the spies on `fs` apply to its named exports, until the test ends. */
 function applyFileSpies(): void {
@@ -151,6 +153,7 @@ describe('a drain', () => {
       savesToFile: true,
       save: async () => {},
       findBlocker: async () => undefined,
+      returnExceeded: async () => 0,
       ...options,
     })
 
@@ -162,15 +165,15 @@ describe('a drain', () => {
   })
 
   it.each([
-    [undefined, ['m2']],
-    ['requeued', ['m1', 'm2']],
+    [2, ['m2']],
+    [1, ['m1', 'm2']],
   ] as const)(
-    'removes the messages before a blocked one only if they keep their order: %s',
-    async (reorders, remaining) => {
+    'removes the messages before a blocked one only if they keep their order, as %i do',
+    async (orderedCount, remaining) => {
       broker.addQueue('orders', createMessages(2))
       const drain = createDrain({
         isChunked: false,
-        plan: {...plainPeek, reorders},
+        plan: {...plainPeek, orderedCount},
         findBlocker: async ({payload}) => (payload === 'm2' ? 'blocked' : undefined),
       })
       await expect(drain.run()).rejects.toThrow('blocked')

@@ -54,21 +54,49 @@ const rmqctl = (line: string) => run('-q', ...line.split(' '))
 const replaceJobs = (...options: string[]) =>
   run('apply', '--replace', ...options, writeDefinitionsFile('queues: [{name: jobs, type: classic}]'))
 const suspension = expect.objectContaining({'delayed-retry-type': 'disabled'})
-const toWarning = (delay: string) =>
-  `Warning: 'jobs' has delayed retry, which can withhold requeued messages from consumers for ${delay}.\n`
+const toRefusal = (delay: string) =>
+  `nothing was fetched: 'jobs' has delayed retry, which can withhold requeued messages from consumers for ${delay},`
 
 describe('get_messages', () => {
   it.each([
     [retry, '', '10 minutes'],
     [retry, ' --dry-run', '10 minutes'],
     [{...retry, 'x-delayed-retry-type': 'returned'}, '', '10 minutes'],
-    [{...retry, 'x-delayed-retry-type': 'failed'}, ' --count=31', '10 minutes'],
+    [{...retry, 'x-delayed-retry-type': 'failed'}, ' --count=31 --remove --json', '10 minutes'],
     [{...retry, 'x-delayed-retry-max': 3_600_000}, '', '10 minutes to 1 hour'],
     [{...retry, 'x-delayed-retry-max': 1000}, '', '1 second'],
-  ])('names the delay of %j%s', async (args, options, delay) => {
+  ])('names the delay of %j%s if it cannot suspend it', async (args, options, delay) => {
     addJobs(args)
-    const stderr = expect.stringContaining(toWarning(delay))
-    expect(await rmqctl(`get_messages jobs${options}`)).toMatchObject({exitCode: 0, stderr})
+    dropPolicymakerTag()
+    const stderr = expect.stringContaining(toRefusal(delay))
+    expect(await rmqctl(`get_messages jobs${options}`)).toMatchObject({exitCode: 2, stderr})
+  })
+
+  it('suspends delayed retry for a look', async () => {
+    addJobs(retry)
+    const listPolicies = capturePolicies()
+    expect(await rmqctl('get_messages jobs')).toMatchObject({exitCode: 0, stderr: ''})
+    expect(listPolicies()).toContainEqual(suspension)
+  })
+
+  it.each([
+    ['--count=5', {}, {}, 3, '2 messages were fetched, but 3 messages are delayed for a retry, and will remain'],
+    ['--count=2', {}, {}, 0, ''],
+    ['--count=5', {}, {messages_unacknowledged: 3}, 0, ''],
+    ['--count=5', atLeastOnce, {messages_delayed: 1}, 3, '1 message is delayed for a retry, and'],
+    ['--count=5', atLeastOnce, {messages_delayed: 0}, 0, ''],
+    ['--count=5', atLeastOnce, {}, 3, '3 messages are delayed for a retry or waiting to be dead-lettered'],
+  ])('--remove %s with %j and %j exits with %i if 3 are withheld', async (count, args, fields, exitCode, text) => {
+    Object.assign(addJobs({...retry, ...args}, {withheld: 3}).overrides, fields)
+    const stderr = text && expect.stringContaining(text)
+    expect(await rmqctl(`get_messages jobs --remove ${count}`)).toMatchObject({exitCode, stderr})
+  })
+
+  it('suspends delayed retry for a removal', async () => {
+    addJobs(retry)
+    const listPolicies = capturePolicies()
+    await rmqctl('get_messages jobs --remove')
+    expect([listPolicies(), broker.leftovers]).toEqual([[suspension], []])
   })
 
   it.each([
@@ -78,17 +106,19 @@ describe('get_messages', () => {
     [{...retry, 'x-delayed-retry-min': 0}, '4.3.6'],
     [{'x-delayed-retry-type': 'all'}, '4.3.6'],
     [retry, '4.2.5'],
-  ])('does not warn for %j on %s', async (args, version) => {
+  ])('finds no delay for %j on %s', async (args, version) => {
     addJobs(args, {version})
-    expect(await rmqctl('get_messages jobs')).toMatchObject({exitCode: 0, stderr: ''})
+    dropPolicymakerTag()
+    expect(await rmqctl('get_messages jobs')).toMatchObject({exitCode: 0})
   })
 
   it.each([
     [{'delayed-retry-type': 'disabled'}, ''],
-    [{'delayed-retry-min': 5000}, toWarning('5 seconds')],
-    [{'delayed-retry-min': 900_000}, toWarning('10 minutes')],
+    [{'delayed-retry-min': 5000}, expect.stringContaining(toRefusal('5 seconds'))],
+    [{'delayed-retry-min': 900_000}, expect.stringContaining(toRefusal('10 minutes'))],
   ])('combines the arguments with the policy %j', async (definition, stderr) => {
     addJobs(retry)
+    dropPolicymakerTag()
     broker.policies.set('retry', toPolicy('^jobs$', definition))
     expect(await rmqctl('get_messages jobs')).toMatchObject({stderr})
   })
@@ -117,14 +147,13 @@ describe('get_messages', () => {
   })
 })
 
-describe.each(['move_messages jobs other', 'requeue_messages jobs', 'get_messages jobs --remove'])('%s', (line) => {
+describe.each(['move_messages jobs other', 'requeue_messages jobs'])('%s', (line) => {
   const warning = "3 messages are delayed for a retry, and will remain in 'jobs'."
-  const exitCode = line.startsWith('get_messages') ? 0 : 3
 
   it.each(['', ' --dry-run'])('says that delayed messages remain%s', async (option) => {
     addJobs(retry, {withheld: 3})
     const stderr = expect.stringContaining(warning)
-    expect(await rmqctl(`${line} --count=5${option}`)).toMatchObject({exitCode: option ? 0 : exitCode, stderr})
+    expect(await rmqctl(`${line} --count=5${option}`)).toMatchObject({exitCode: option ? 0 : 3, stderr})
   })
 
   it('does not mention them if enough are ready', async () => {
@@ -150,7 +179,7 @@ describe.each(['move_messages jobs other', 'requeue_messages jobs', 'get_message
   it('names both causes if the statistics lack the count', async () => {
     addJobs({...retry, ...atLeastOnce}, {withheld: 7})
     const stderr = expect.stringContaining('7 messages are delayed for a retry or waiting to be dead-lettered')
-    expect(await rmqctl(`${line} --count=5`)).toMatchObject({exitCode, stderr})
+    expect(await rmqctl(`${line} --count=5`)).toMatchObject({exitCode: 3, stderr})
   })
 
   it.each([{}, {'x-delivery-limit': -1}, {'x-delivery-limit': 5, ...atLeastOnce}])(

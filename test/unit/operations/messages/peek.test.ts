@@ -1,6 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 import {useFakeClock} from '../../../helpers/clock.js'
-import {captureRecoveryFiles} from '../../../helpers/early_exit.js'
+import {captureRecoveryFiles, captureShutdownHooks} from '../../../helpers/early_exit.js'
 import {accessRefused, createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run, runAs} from '../../../helpers/run.js'
@@ -18,11 +18,15 @@ beforeEach(() => {
  * Adds a quorum queue with default settings, which counts, reorders and drops requeued messages as 3.13 and 4.2 do.
  *
  * @param requeues how often each of the first messages has been requeued
+ * @param usesTail whether 3.13 requeues at the tail without a policy; 4.3 does not always
  */
-function addQuorumQueue(length: number, {requeues = [] as number[], version = '4.2.5', tag = 'management'} = {}) {
+function addQuorumQueue(
+  length: number,
+  {requeues = [] as number[], version = '4.2.5', tag = 'management', args = {}, usesTail = true} = {},
+) {
   broker = new FakeBroker(version)
   broker.on(/^GET \/whoami/, () => [200, {name: 'guest', tags: [tag]}])
-  const queue = broker.addQueue('jobs', createMessages(length), {'x-queue-type': 'quorum'})
+  const queue = broker.addQueue('jobs', createMessages(length), {'x-queue-type': 'quorum', ...args})
   const {messages} = queue
   const counts = new Map(requeues.map((count, index) => [messages[index], count]))
   broker.on(/^POST \/queues/, ({count, ackmode, truncate}) => {
@@ -39,7 +43,10 @@ function addQuorumQueue(length: number, {requeues = [] as number[], version = '4
     if (String(ackmode).endsWith('false')) return [200, response]
     for (const each of fetched) counts.set(each, (counts.get(each) ?? 0) + 1)
     const kept = fetched.filter((each) => broker.policies.size > 0 || Number(counts.get(each)) <= 20)
-    const position = version < '4' ? messages.length : messages.filter((each) => counts.has(each)).length
+    const position =
+      usesTail && version < '4' && broker.policies.size === 0
+        ? messages.length
+        : messages.filter((each) => counts.has(each)).length
     messages.splice(position, 0, ...kept)
     return [200, response]
   })
@@ -55,16 +62,16 @@ describe('a peek without the policymaker tag', () => {
     ['4.3.6', /^$/],
     ['3.13.7', /^$/],
   ])('fetches 30 messages with one request on %s', async (version, warning) => {
-    addQuorumQueue(31, {version})
+    addQuorumQueue(30, {version})
     expect(await get('--count=30')).toMatchObject({exitCode: 0, stderr: expect.stringMatching(warning)})
-    expect(broker.writes).toEqual(['POST /queues/jobs/get'])
+    expect(broker.writes.filter((write) => write.endsWith('/get'))).toHaveLength(1)
   })
 
   it.each([
     [31, 31, [], 2, 0],
     [31, 31, ['--allow-data-loss'], 0, 31],
     [30, 30, [], 0, 30],
-    [31, 0, [], 3, 30],
+    [31, 0, [], 2, 0],
   ])(
     'with a large --count, at %i messages counted as %i, with %j exits with %i',
     async (length, counted, options, code, printed) => {
@@ -74,11 +81,55 @@ describe('a peek without the policymaker tag', () => {
     },
   )
 
-  it('prints and saves the whole of a message that it has dropped, and fails', async () => {
+  it('publishes the whole of a message back that it has dropped', async () => {
     addQuorumQueue(2, {requeues: [20, 19]})
-    const stderr = expect.stringContaining('"payload":"m1"')
-    expect(await get('--count=2', '--raw', '--truncate=1')).toEqual({exitCode: 3, stdout: 'm1\nm\n', stderr})
-    expect(readRecovered()).toEqual(['m1'])
+    const stderr = expect.stringContaining("1 message exceeded the delivery limit of 'jobs', and was published back")
+    expect(await get('--count=2', '--raw', '--truncate=1')).toEqual({exitCode: 0, stdout: 'm\nm\n', stderr})
+    expect([broker.getPayloads('jobs'), readRecovered()]).toEqual([['m2', 'm1'], []])
+  })
+
+  it.each<[string, () => unknown, string[]]>([
+    ['not exactly', () => broker.queues.get('jobs')?.messages.map((each) => (each.headers = {eta: null})), ['m1']],
+    ['not published back', () => broker.on(/publish$/, ({payload}) => (payload ? accessRefused : undefined)), []],
+  ])('saves a dropped message and fails if it is %s', async (text, prepare, remaining) => {
+    addQuorumQueue(1, {requeues: [20]})
+    prepare()
+    expect(await get()).toMatchObject({exitCode: 3, stderr: expect.stringContaining(text)})
+    expect([broker.getPayloads('jobs'), readRecovered()]).toEqual([remaining, ['m1']])
+  })
+
+  it.each([{}, {'x-max-length': 10}])('does not publish a message that a queue with %j has received', async (args) => {
+    addQuorumQueue(1, {requeues: [20], args: {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead'}})
+    broker.addQueue('dead', [], args)
+    expect(await get()).toMatchObject({exitCode: 3, stderr: expect.stringContaining("dead-lettered to 'dead'")})
+    expect(broker.getPayloads('jobs')).toEqual([])
+  })
+
+  it('publishes a dropped message back before a signal ends the process', async () => {
+    const interrupt = captureShutdownHooks()
+    addQuorumQueue(1, {requeues: [20]})
+    let payloadsAtExit: Promise<unknown> | undefined
+    broker.on(/publish$/, ({payload}) => {
+      if (payload) payloadsAtExit = interrupt().then(() => broker.getPayloads('jobs'))
+    })
+    await get()
+    expect(await payloadsAtExit).toEqual(['m1'])
+  })
+
+  it.each([
+    ['4.2.5', 2],
+    ['4.3.6', 0],
+  ])('by a user who may not publish exits on %s with %i', async (version, exitCode) => {
+    addQuorumQueue(1, {version})
+    broker.on(/publish$/, () => accessRefused)
+    expect(await get()).toMatchObject({exitCode})
+    expect(broker.writes.includes('POST /queues/jobs/get')).toBe(exitCode === 0)
+  })
+
+  it('gives up the order instead of dropping a message', async () => {
+    addQuorumQueue(3, {requeues: [19]})
+    expect(await get()).toMatchObject({exitCode: 0, stderr: expect.stringContaining('may have changed places')})
+    expect(broker.getPayloads('jobs')).toEqual(['m1', 'm2', 'm3'])
   })
 
   it('ignores the delivery count that a message has brought from another queue', async () => {
@@ -90,6 +141,45 @@ describe('a peek without the policymaker tag', () => {
     addQuorumQueue(1, {requeues: [20], version: '4.3.6'})
     expect(await get()).toMatchObject({exitCode: 0, stderr: ''})
   })
+})
+
+describe.each([
+  {requeues: [1]},
+  {requeues: [1, 1, 1, 1, 1]},
+  {requeues: Array(70).fill(1)},
+  {requeues: Array(100).fill(1)},
+  {version: '3.13.7'},
+  {version: '3.13.7', usesTail: false},
+  {version: '3.13.7', tag: 'policymaker'},
+])('the order of a quorum queue with the settings %#', (settings) => {
+  /** Returns the payloads, of which every fourth is the same. */
+  function addTwins(): string[] {
+    const {messages} = addQuorumQueue(100, settings)
+    for (const [index, message] of messages.entries()) if (index % 4 === 0) message.payload = 'm0'
+    return messages.map(({payload}) => payload)
+  }
+
+  it.each([1, 3, 5, 30])('survives a look at %i messages', async (count) => {
+    const all = addTwins()
+    expect(listPrinted((await get('--raw', `--count=${count}`)).stdout)).toEqual(all.slice(0, count))
+    expect([broker.getPayloads('jobs'), broker.leftovers]).toEqual([all, []])
+  })
+
+  it.each(['--raw', '--json'])('survives a removal of 7 messages with %s', async (format) => {
+    const all = addTwins()
+    const {exitCode, stdout} = await get('--remove', format, '--count=7')
+    expect([exitCode, listPrinted(stdout), broker.getPayloads('jobs')]).toEqual([0, all.slice(0, 7), all.slice(7)])
+  })
+})
+
+it.each([
+  ['3.10.8', 9, 0],
+  ['3.10.8', 10, 2],
+  ['4.2.5', 30, 0],
+  ['4.2.5', 31, 2],
+])('on %s, a policymaker who looks at %i of 40 messages gets the exit code %i', async (version, count, exitCode) => {
+  addQuorumQueue(40, {version, tag: 'policymaker'})
+  expect(await get(`--count=${count}`)).toMatchObject({exitCode})
 })
 
 describe('rabbitmqadmin get', () => {
@@ -136,15 +226,16 @@ describe('a removal from a quorum queue', () => {
     expect(listPrinted((await get('--remove', '--raw', '--count=500')).stdout)).toEqual(all)
   })
 
-  it.each([
-    [5, {requeues: [1, 1, 1]}, 1],
-    [40, {requeues: Array(31).fill(1)}, 40],
-    [1001, {version: '3.13.7'}, 2000],
-  ])('names a help topic if no peek can cover the reordered ones of %i messages', async (length, settings, count) => {
-    addQuorumQueue(length, settings)
-    const stderr = expect.stringMatching(/^Error: .{1,120} see 'rmqctl help guides\/messages'\./)
-    expect(await get('--remove', `--count=${count}`)).toEqual({exitCode: 65, stdout: '', stderr})
-    expect(broker.getPayloads('jobs')).toHaveLength(length)
+  it('publishes a message back that it has dropped, but was not to remove', async () => {
+    addQuorumQueue(4, {requeues: [1, 20, 1]})
+    expect(await get('--remove', '--raw')).toMatchObject({exitCode: 0, stdout: 'm1'})
+    expect(broker.getPayloads('jobs')).toEqual(['m3', 'm4', 'm2'])
+  })
+
+  it.each([[[]], [['--remove']]])('reads no long queue that would reorder, with %j', async (flags) => {
+    addQuorumQueue(1001, {version: '3.13.7'})
+    expect(await get(...flags)).toEqual({exitCode: 2, stdout: '', stderr: expect.stringContaining('policymaker tag')})
+    expect(broker.writes).toEqual([])
   })
 })
 

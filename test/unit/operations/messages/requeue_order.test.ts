@@ -1,33 +1,38 @@
-import {describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it} from 'vitest'
 
-import {management, mockOverview} from '../../../helpers/management.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {management, mockOverview, notFound} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run} from '../../../helpers/run.js'
 
 mockNetwork()
+beforeEach(() => void useFakeClock({minSleepMs: 1000}))
 
 /** Mocks a quorum queue whose first message has `behind` others behind it. Returns the `ackmode` of each request for messages. */
-function mockQueue(version: string, queue: object, behind = 1, policies: object[] = []): string[] {
+function mockQueue(version: string, queue: object, behind = 1, policies: object[] = [], tag = 'policymaker'): string[] {
   const ackModes: string[] = []
   mockOverview(version)
   const scope = management().persist()
   const responses = {
-    nodes: [],
-    whoami: {name: 'guest', tags: ['policymaker']},
+    nodes: [{name: 'rabbit@one', running: true}],
+    whoami: {name: 'guest', tags: [tag]},
     'policies/%2F': policies,
     'operator-policies/%2F': [],
   }
   for (const [path, body] of Object.entries(responses))
     scope.get(`/api/${path}`).query(true).optionally().reply(200, body)
+  scope.get('/api/config/effective').optionally().reply(404, notFound)
   for (const method of ['PUT', 'DELETE'])
     scope
       .intercept(/rmqctl-move-/, method)
       .optionally()
       .reply(204)
-  management()
+  const counts = {messages: behind + 1, messages_ready: behind + 1, messages_unacknowledged: 0}
+  scope
     .get('/api/queues/%2F/jobs')
     .query(true)
-    .reply(200, {type: 'quorum', arguments: {}, effective_policy_definition: {}, ...queue})
+    .reply(200, {name: 'jobs', type: 'quorum', arguments: {}, effective_policy_definition: {}, ...counts, ...queue})
+  management()
     .post('/api/queues/%2F/jobs/get')
     .times(2)
     .optionally()
@@ -64,9 +69,9 @@ describe('get_messages --remove from a quorum queue', () => {
     ['3.13.7', {}],
     ['4.2.5', {arguments: {'x-delivery-limit': -1}}],
   ])('removes nothing on %s with %j, where a requeued message goes to the tail', async (version, queue) => {
-    const ackModes = mockQueue(version, queue)
-    expect(await remove()).toEqual({exitCode: 65, stdout: '', stderr: expect.stringContaining('reorders its messages')})
-    expect(ackModes).toEqual(['ack_requeue_true'])
+    const ackModes = mockQueue(version, queue, 1000, [], 'management')
+    expect(await remove()).toEqual({exitCode: 2, stdout: '', stderr: expect.stringContaining('no delivery limit')})
+    expect(ackModes).toEqual([])
   })
 
   it.each([
@@ -74,13 +79,20 @@ describe('get_messages --remove from a quorum queue', () => {
     ['stale', {'delivery-limit': 20}],
     ['missing', undefined],
   ])('removes nothing if a policy disables the limit and the statistics are %s', async (_, definition) => {
-    const ackModes = mockQueue('4.0.5', {effective_policy_definition: definition}, 1, [limitPolicy(-1)])
-    expect(await remove()).toMatchObject({exitCode: 65, stderr: expect.stringContaining('reorders its messages')})
-    expect(ackModes).toEqual(['ack_requeue_true'])
+    const ackModes = mockQueue(
+      '4.0.5',
+      {effective_policy_definition: definition},
+      1000,
+      [limitPolicy(-1)],
+      'management',
+    )
+    expect(await remove()).toMatchObject({exitCode: 2, stderr: expect.stringContaining('no delivery limit')})
+    expect(ackModes).toEqual([])
   })
 
   it.each([
     ['3.10.8', {}],
+    ['3.13.7', {}],
     ['4.3.6', {}],
     ['4.2.5', {}],
   ])('removes a message on %s with %j', async (version, queue) => {
@@ -101,28 +113,14 @@ describe('get_messages --remove from a quorum queue', () => {
     expect(ackModes).toEqual(readAndRemoved)
   })
 
-  it.each([
-    ['moves the head to the tail', 'bca'],
-    ['leaves the head in place', 'abc'],
-  ])('prints all messages in order if the first peek %s', async (_, order) => {
-    const message = {exchange: '', routing_key: 'jobs', properties: [], payload_encoding: 'string'}
-    for (const payloads of ['a', order, order]) {
-      const response = [...payloads].map((payload, index) => ({...message, payload, message_count: 2 - index}))
-      management().post('/api/queues/%2F/jobs/get').reply(200, response)
-    }
-    mockQueue('3.13.7', {})
-    const {stdout} = await run('get_messages', 'jobs', '--remove', '--count', '3', '--formatter', 'json')
-    expect(JSON.parse(stdout)).toMatchObject([{payload: 'a'}, {payload: 'b'}, {payload: 'c'}])
-  })
-
   it('removes the only message without a delivery limit', async () => {
-    const ackModes = mockQueue('3.13.7', {}, 0)
+    const ackModes = mockQueue('3.13.7', {}, 0, [], 'management')
     expect(await remove()).toMatchObject({exitCode: 0})
     expect(ackModes).toEqual(readAndRemoved)
   })
 
   it('removes a message without a delivery limit with --allow-data-loss', async () => {
-    const ackModes = mockQueue('3.13.7', {})
+    const ackModes = mockQueue('3.13.7', {}, 1000, [], 'management')
     expect(await remove('--allow-data-loss')).toMatchObject({exitCode: 0})
     expect(ackModes).toEqual(['ack_requeue_false'])
   })

@@ -130,7 +130,7 @@ describe('a queue with x-delivery-limit', () => {
       '%s, if it dead-letters to a %j exchange with key %s, bound by %j to %j',
       async (isKept, type, key, boundKey, args) => {
         addRoute(type, key, boundKey, args)
-        const {exitCode, stderr} = await run('get_messages', 'jobs', '--count=40')
+        const {exitCode, stderr} = await run('get_messages', 'jobs', '--count=40', '--remove', '--formatter=yaml')
         expect([exitCode, stderr.includes(notice), broker.writes.length > 0]).toEqual([isKept ? 0 : 2, isKept, isKept])
       },
     )

@@ -1,0 +1,57 @@
+import * as messages from '../../../client/api/messages/index.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import type {Queue} from '../../../model/queue.js'
+import type {Context} from '../../../output/context.js'
+import {OrderedPeek} from '../ordered_peek.js'
+import {findPeekDelay, type Peek, type PeekPlan} from '../peek.js'
+import {returnExceeded} from './exceeded_messages.js'
+
+interface LookOptions {
+  queue: Queue
+  plan: PeekPlan
+  peek: Peek
+  count: number
+  /** The broker may then shorten the payloads to this many bytes. */
+  truncate: number | undefined
+  isLossAllowed: boolean
+}
+
+interface Look {
+  received: messages.ReceivedMessage[]
+  /** Every fetch that has counted toward the delivery limit of a message that is still in the queue. */
+  counted: messages.ReceivedMessage[]
+  /** How many messages have exceeded the delivery limit, and have not returned to the queue exactly. */
+  lostCount: number
+}
+
+/** Fetches the first messages of a queue, and leaves it with the same messages in the same order if it can. */
+export async function lookAtMessages(client: HttpClient, {io, shutdown}: Context, options: LookOptions): Promise<Look> {
+  const {queue, plan, peek, count, isLossAllowed} = options
+  // The response may be the only copy of a message that is at the delivery limit.
+  const truncate = plan.risk ? undefined : options.truncate
+  // Delayed messages do not come round again, and the rotation of a whole queue may be what the user wants to avoid.
+  const skipsRotation = findPeekDelay(plan, count) || (isLossAllowed && plan.reorders === 'all')
+  const counted = new Set<messages.ReceivedMessage>()
+  let lostCount = 0
+  const running = new OrderedPeek({
+    plan: skipsRotation ? {...plan, reorders: undefined} : plan,
+    sparesLastDelivery: true,
+    fetch: async (size) => {
+      const fetched = await peek(() => messages.get(client, queue, {count: size, ackMode: 'keep', truncate}))
+      for (const message of fetched.slice(plan.uncounted)) counted.add(message)
+      return fetched
+    },
+    onExceeded: async (exceeded) => {
+      for (const message of exceeded.values()) counted.delete(message)
+      lostCount += await returnExceeded(client, io, options, [...exceeded.values()])
+    },
+  })
+  const request = running.run(count)
+  const removeHook = plan.risk && shutdown.addHook(async () => void (await request))
+  const received = await request.finally(removeHook)
+  if (running.isAbandoned)
+    client.warn(
+      `redelivered messages of '${queue.name}' may have changed places: a check would exceed the delivery limit.`,
+    )
+  return {received, counted: [...counted], lostCount}
+}

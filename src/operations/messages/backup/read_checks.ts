@@ -1,0 +1,128 @@
+import * as consumers from '../../../client/api/consumers.js'
+import * as messages from '../../../client/api/messages/index.js'
+import * as queues from '../../../client/api/queues/index.js'
+import {hasStatistics} from '../../../client/api/statistics.js'
+import {collectionDelayMs} from '../../../client/data_sources.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {ToolError} from '../../../lib/errors.js'
+import {poll} from '../../../lib/poll.js'
+import type {Queue} from '../../../model/queue.js'
+import {describeRetryDelay} from '../../../model/retention.js'
+import {describeRisk} from '../../../model/risks/risk.js'
+import {describeAmqp10Loss, hasAmqp10Clients} from '../../state/amqp10.js'
+import {fetchFreshDepth, fetchMovableCount} from '../../state/counts.js'
+import {findPeekDelay, type PeekPlan} from '../peek.js'
+
+/** What `get_messages` is about to do. */
+export interface Read {
+  queue: Queue
+  plan: PeekPlan
+  /** The number of messages in the first request, which for a removal in chunks is 1. */
+  peekCount: number
+  /** A `backup` is a removal whose output is meant for a restore. */
+  kind: 'look' | 'removal' | 'backup'
+}
+
+/** The most messages that one request may fetch, and the reason with its remedy, as sentences. */
+export interface Cap {
+  count: number
+  reason: string
+}
+
+/** A classic queue takes 25 seconds to requeue 10,000 messages, and blocks its clients meanwhile (seen on 4.2.5). */
+const maxRequeuedCount = 2500
+
+/** The longest queue that is rotated as a whole to keep its order, which marks all its messages as redelivered. */
+const maxRotatedCount = 1000
+
+/** Returns the error (2) for a `reason` that ends with the safe way. */
+export const createRefusal = (reason: string, outcome = 'nothing was fetched'): ToolError =>
+  new ToolError(`${outcome}: ${reason} To go ahead anyway, add --allow-data-loss.`, 'differs')
+
+/**
+ * Checks that a read leaves the queue working, and the messages that stay in their order. Changes nothing.
+ *
+ * @returns the cap on a request, if `peekCount` exceeds it and the queue seems not to. Its length may be stale.
+ * @throws ToolError (2)
+ */
+export async function assertHarmless(client: HttpClient, read: Read): Promise<Cap | undefined> {
+  const {queue, plan, peekCount, kind} = read
+  const {name} = queue
+  const delay = findPeekDelay(plan, kind === 'look' ? Math.min(peekCount, plan.orderedCount) : peekCount)
+  if (delay)
+    throw createRefusal(
+      `${describeRetryDelay(name, delay)}, and rmqctl cannot suspend it. That takes the policymaker tag, and no operator policy may set it.`,
+    )
+  if (plan.risk && plan.maxCount === 0)
+    throw createRefusal(`${describeRisk(plan.risk)}. The limit is 0, so read it with a consumer.`)
+  if (plan.reorders === 'all' && (await isLongerThan(client, queue, maxRotatedCount)))
+    throw createRefusal(
+      `the quorum queue '${name}' has no delivery limit, so it would put the fetched messages behind more than ${maxRotatedCount} others. Run the command as a user with the policymaker tag, or have a policy set a delivery-limit.`,
+    )
+  const cap = findCap(read)
+  if (peekCount > cap.count && (await isLongerThan(client, queue, cap.count))) throw createRefusal(cap.reason)
+  if (kind === 'look') await assertCanReturn(client, read)
+  if (kind === 'backup') await assertCanBackUp(client, queue)
+  return peekCount > cap.count ? cap : undefined
+}
+
+async function assertCanBackUp(client: HttpClient, queue: Queue): Promise<void> {
+  const {vhost, name} = queue
+  if ((await hasAmqp10Clients(client, vhost)) && (await fetchMovableCount(client, queue)) > 0)
+    throw createRefusal(`${describeAmqp10Loss(vhost)}. Keep them in another queue with move_messages.`)
+  if (await hasConsumers(client, queue))
+    throw createRefusal(
+      `'${name}' has consumers, which would process saved messages while unsaved ones are removed. Stop them, or move the messages to a queue of their own with move_messages, back that up, and restore with publish_message --to-queue.`,
+    )
+}
+
+function findCap({queue: {name}, plan: {risk, maxCount, orderedCount}, kind}: Read): Cap {
+  const isLook = kind === 'look'
+  const toCap = (count: number, harm: string): Cap => {
+    const alternatives = isLook
+      ? `take the messages out with --remove --output-file, or move up to ${maxRequeuedCount} to another classic queue with move_messages --count and look there`
+      : 'or --output-file, which works in batches'
+    return {count, reason: `${harm}. Use --count ${count} or less, ${alternatives}.`}
+  }
+  if (isLook && Number.isFinite(orderedCount))
+    return toCap(orderedCount, `a look at more than ${orderedCount} messages would reorder the quorum queue '${name}'`)
+  if (risk && Number.isFinite(maxCount)) return toCap(maxCount, describeRisk(risk))
+  return toCap(
+    maxRequeuedCount,
+    `requeueing more than ${maxRequeuedCount} messages at once can block '${name}' for a long time`,
+  )
+}
+
+/** Whether a queue has more than `count` ready messages. A stale count can hide new ones, but does not prolong old ones. */
+async function isLongerThan(client: HttpClient, queue: Queue, count: number): Promise<boolean> {
+  const depth =
+    queue.type === 'quorum'
+      ? await fetchFreshDepth(client, queue, ({messages_ready: ready}) => ready <= count)
+      : await queues.find(client, queue.vhost, queue.name, ['name', 'messages_ready'])
+  return Number(depth?.messages_ready) > count
+}
+
+/** A look must be able to publish a message back that it pushes over the delivery limit. */
+async function assertCanReturn(client: HttpClient, {queue, plan}: Read): Promise<void> {
+  if (!plan.risk || plan.uncounted > 0 || plan.deadLetterQueues.length > 0) return
+  if (await messages.mayPublish(client, queue.vhost)) return
+  throw createRefusal(
+    `${describeRisk(plan.risk)}, and you may not publish them back. Get the write permission on amq.default, or give the queue a dead-letter queue.`,
+  )
+}
+
+/**
+ * The statistics list a consumer from up to five seconds after it starts until as long after it stops. So this waits for
+ * them if they list one, or if unacknowledged messages point to one. Without statistics, these are the only evidence.
+ */
+async function hasConsumers(client: HttpClient, queue: Queue): Promise<boolean> {
+  const isListed = await hasStatistics(client)
+  const fetchSigns = async () => {
+    const counts = await queues.find(client, queue.vhost, queue.name, ['name', 'messages_unacknowledged'])
+    const isHeld = Number(counts?.messages_unacknowledged) > 0
+    return {isHeld, isConsumed: isListed ? (await consumers.listOfQueue(client, queue)).length > 0 : isHeld}
+  }
+  const until = ({isHeld, isConsumed}: {isHeld: boolean; isConsumed: boolean}) => !isHeld && !isConsumed
+  const wait = () => poll(fetchSigns, {until, intervalMs: 500, timeoutMs: collectionDelayMs})
+  return (await client.waitFor(`the consumers of '${queue.name}'`, wait)).isConsumed
+}
