@@ -361,8 +361,6 @@ const capabilities = {
   classicConsumerTimeout: {before: '4.3', source: 'release notes of 4.3.0'},
   /** `GET /api/connections` lists connections even if statistics are disabled. */
   trackedConnections: {before: '4.3', source: 'rabbit_mgmt_wm_connections.erl'},
-  /** The metadata store may be Mnesia. */
-  mnesia: {before: '4.3', source: 'release notes of 4.3.0'},
   /** A request for a channel fails with 400 whenever statistics are disabled. */
   channelsNeedStatistics: {before: '4.3', source: 'seen on 4.3.6'},
   /**

@@ -28,12 +28,13 @@ describe('declare_binding', () => {
   })
 
   it.each([
-    ['topic', '4.2.5', 3],
-    ['topic', '4.3.0', 0],
-    ['direct', '4.2.5', 0],
-  ])('after an interrupted request for a %s exchange on %s, exits with %i', async (type, version, exitCode) => {
+    ['topic', 'disabled', 3],
+    ['topic', 'enabled', 0],
+    ['direct', 'disabled', 0],
+  ])('after an interrupted request for a %s exchange with Khepri %s, exits with %i', async (type, state, exitCode) => {
     useFakeClock()
-    Object.assign(broker, {version}).addExchange('events', type)
+    broker.addExchange('events', type)
+    broker.on(/^GET \/feature-flags/, () => [200, [{name: 'khepri_db', state}]])
     broker.once(/^POST \/bindings/, () => [502])
     expect(await run('declare_binding', 'events', 'orders', '--routing-key', 'paid', '--retries', '1')).toMatchObject({
       exitCode,

@@ -3,7 +3,6 @@ import * as bulk from '../../client/api/definitions/bulk.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
 import {usesMnesia} from '../../client/api/features.js'
 import * as session from '../../client/api/session/index.js'
-import {nodeSupports} from '../../client/api/versions.js'
 import {cachePerClient} from '../../client/http/cache.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {ChangeOutcome} from '../../client/http/unknown_outcomes.js'
@@ -88,9 +87,8 @@ export async function reportIfInterrupted(
 export const createWithoutImport = (client: HttpClient, binding: BindingIdentity): Promise<void> =>
   reportIfInterrupted(client, binding, (outcomeIfLost) => create(client, binding, outcomeIfLost))
 
-/** A user who cannot see the metadata store gets false for every topic exchange, if the version has Mnesia. */
 async function isStoredAtomically(client: HttpClient, vhost: string, exchange: string): Promise<boolean> {
   const reader = client.withResponseTimeout(lookupTimeoutMs)
   if ((await exchanges.find(reader, vhost, exchange))?.type !== 'topic') return true
-  return !(await nodeSupports(reader, 'mnesia')) || !(await usesMnesia(reader))
+  return !(await usesMnesia(reader))
 }

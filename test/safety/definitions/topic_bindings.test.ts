@@ -106,7 +106,10 @@ describe('after the response to a single binding was lost,', () => {
   const vhost = 'lost'
   const advice = `check that 'amq.topic' in vhost '${vhost}' routes the key`
   const tenant = {RMQCTL_USERNAME: 'tenant', RMQCTL_PASSWORD: 's3cret'}
+  let hasKhepri: boolean
   beforeAll(async () => {
+    const flags: {name: string; state: string}[] = await sendRequest(first, 'GET', '/feature-flags')
+    hasKhepri = flags.some(({name, state}) => name === 'khepri_db' && state === 'enabled')
     await sendRequest(first, 'PUT', '/users/tenant', {password: tenant.RMQCTL_PASSWORD, tags: 'management'})
     await createVhost(first, vhost, ['guest', 'tenant'])
     await sendRequest(first, 'PUT', `/queues/${vhost}/orders`, {durable: true})
@@ -137,27 +140,27 @@ describe('after the response to a single binding was lost,', () => {
   ]
 
   it('declare_binding exits with 3 for a topic binding only with Mnesia', async () => {
-    const flags: {name: string; state: string}[] = await sendRequest(first, 'GET', '/feature-flags')
-    const hasKhepri = flags.some(({name, state}) => name === 'khepri_db' && state === 'enabled')
     const {exitCode, stderr} = await runWithLostResponse(declare('amq.topic', 'a'))
     expect([exitCode, stderr.includes(advice)], stderr).toEqual(hasKhepri ? [0, false] : [3, true])
   })
 
-  it('apply exits with 3 for a user who can neither import nor see the metadata store', async () => {
+  it('so does apply for a user who cannot import', async () => {
     const bindings = [{vhost, source: 'amq.topic', destination: 'orders', routing_key: 'c'}]
     const outcome = await runWithLostResponse(['apply', writeDefinitionsFile(JSON.stringify({bindings}))], tenant)
-    expect([outcome.exitCode, outcome.stdout + outcome.stderr]).toEqual([3, expect.stringContaining(advice)])
+    expect([outcome.exitCode, (outcome.stdout + outcome.stderr).includes(advice)]).toEqual(
+      hasKhepri ? [0, false] : [3, true],
+    )
   })
 
-  it('trace_tail stops for such a user too', async () => {
+  it('so does trace_tail for such a user', async () => {
     const args = ['trace_tail', '-p', vhost, '--exchange', 'amq.topic:f', '--timeout', '1']
     const outcome = await runWithLostResponse(args, tenant)
-    expect(outcome).toMatchObject({exitCode: 3, stderr: expect.stringContaining(advice)})
+    expect([outcome.exitCode, outcome.stderr.includes(advice)]).toEqual(hasKhepri ? [0, false] : [3, true])
   })
 
   it('declare_binding also warns if it fails', async () => {
     const outcome = await runWithLostResponse([...declare('amq.topic', 'd'), '--retries', '0'], tenant)
-    expect(outcome).toMatchObject({exitCode: 69, stderr: expect.stringContaining(`Warning: ${advice}`)})
+    expect([outcome.exitCode, outcome.stderr.includes(`Warning: ${advice}`)]).toEqual([69, !hasKhepri])
   })
 
   it('declare_binding does not warn of a direct binding', async () => {
