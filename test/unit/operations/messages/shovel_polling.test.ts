@@ -7,6 +7,7 @@ import {useFakeClock} from '../../../helpers/clock.js'
 import {createMessages, FakeBroker, type FakeQueue} from '../../../helpers/fake_broker.js'
 import {origin} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
+import {run} from '../../../helpers/run.js'
 import {createSettings} from '../../../helpers/settings.js'
 
 mockNetwork()
@@ -206,6 +207,19 @@ describe('a shovel that reuses a name', () => {
     for (let count = 0; count < 3; count++) expect(await move()).toEqual({isStarved: false, wasDisrupted: false})
     expect(broker.getPayloads('destination')).toEqual(createMessages(3).map(({payload}) => payload))
     expect(Math.floor(seconds())).toBe(10)
+  })
+
+  it('is repeated although a quorum queue still counted the previous chunk at its start', async () => {
+    broker.shovels.clear()
+    const quorum = broker.addQueue('quorum', createMessages(1500), {'x-queue-type': 'quorum'})
+    let putCount = 0
+    broker.on(/^PUT \/parameters/, (_, [, name = '']) => {
+      quorum.overrides = ++putCount === 1 ? {messages: 1500, messages_ready: 1500} : {}
+      if (putCount === 2) broker.shovels.set(name, {})
+      return putCount === 2 ? [201] : undefined
+    })
+    expect(await run('move_messages', 'quorum', 'destination')).toMatchObject({exitCode: 0})
+    expect(broker.getPayloads('destination')).toHaveLength(1500)
   })
 
   it('is not repeated if the broker shows that it has started', async () => {
