@@ -93,6 +93,7 @@ export async function fetchClientEffects(
     const subscription = subscriptions.find((each) => each.users.some((user) => users.includes(user)))?.name
     return {
       queueUsers: {users, receivers: activity?.users ?? [], subscription, publisherRisk},
+      hasReceivers: (activity?.users.length ?? 0) + absentUsers.length > 0,
       blockedSources: new Map(sources.map((source) => [source.name, source.consumerCount])),
       ...(activity && predictBehaviour(before.queueState(name), after.queueState(name), activity, declarations)),
     }

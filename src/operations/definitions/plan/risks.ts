@@ -85,7 +85,7 @@ interface Forecast {
   withOldTypes: VhostState
   /** The definitions of all objects that the plan changes. */
   plannedItems: ReadonlySet<unknown>
-  /** The names of the queues that are replaced by classic queues, and that have no clients to disconnect. */
+  /** The names of the queues that are replaced by classic queues, and that no client consumes from or polls. */
   unusedClassicReplacements: ReadonlySet<unknown>
 }
 
@@ -98,7 +98,7 @@ function createForecast(before: VhostState, changes: readonly Change[]): Forecas
     withOldTypes: predictState(before, changes.map(withOldType)),
     plannedItems: new Set(changes.map(({item}) => item)),
     unusedClassicReplacements: new Set(
-      classicReplacements.filter(({effects}) => !effects.blockedUsers).map(({item}) => item.name),
+      classicReplacements.filter(({effects}) => !effects.hasReceivers).map(({item}) => item.name),
     ),
   }
 }
@@ -157,7 +157,7 @@ const overflowsFullQueue = ({before, after}: Forecast, {displaced = []}: Risk): 
   displaced.some((name) => before.findQueue(name) && after.findQueue(name) && !hasRoom(after, name, before))
 
 /**
- * No message can reach this `delivery-limit`: the queue has no clients, rmqctl raises the limit while it moves the
+ * No message can reach this `delivery-limit`: no client receives from the queue, rmqctl raises the limit while it moves the
  * messages, and the new classic queue has no such limit.
  */
 const isUnreachableLimit = ({before, unusedClassicReplacements}: Forecast, {cause, name}: Risk): boolean =>

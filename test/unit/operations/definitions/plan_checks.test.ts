@@ -398,6 +398,17 @@ describe('the replacement of a queue', () => {
     expect((await planChange()).effects.blockedUsers).toEqual(blockedUsers)
   })
 
+  it('reaches no delivery limit by blocking publishers', async () => {
+    setQueue(quorum)
+    broker.policies.set('p', createPolicy({'delivery-limit': -1}, {name: 'p', pattern: '^q$'}))
+    broker.responses.set('/vhosts/permissions', [{user: 'web', write: '.*', read: ''}])
+    setLastPublish(() => clock.now() - 60_000)
+    const undo = {queues: [{name: 'q', type: 'classic'}], ...absent({policies: [{name: 'p'}]})}
+    expect(await listRisks(undo)).toBe('')
+    broker.setConsumer('q', 'web')
+    expect(await listRisks(undo)).toContain('delivery-limit')
+  })
+
   it('is a risk if the default exchange stays in use, and nobody can be blocked', async () => {
     let end = clock.now()
     setLastPublish(() => Math.min(end, clock.now()))
