@@ -32,6 +32,8 @@ export interface Step {
   forbiddenArgs?: string[]
   /** Whether a run after a successful one would do everything again. It is then left out. */
   startsOver?: boolean
+  /** The error (3) of a second run that finds everything done, which then counts as a success. */
+  nothingLeft?: string
 }
 
 type ActiveFault = FaultPlan & {undo: () => unknown}
@@ -147,9 +149,10 @@ export class Round {
     if (claim === 'unchanged')
       for (const check of [checkSnapshot, step.checkUnchanged]) if (check) await this.#check(`${label} changed`, check)
     if (claim === 'done' && step.startsOver) return outcome
-    const second = await this.#assertDone(step, await this.#runCuringShovels(step), 'the second run')
+    const second = await this.#runCuringShovels(step)
     this.report.exitCodes.push(second.exitCode)
-    return second
+    const isLate = second.exitCode === 3 && step.nothingLeft !== undefined && second.output.includes(step.nothingLeft)
+    return this.#assertDone(step, isLate ? {...second, exitCode: 0} : second, 'the second run')
   }
 
   async close(): Promise<void> {

@@ -62,6 +62,7 @@ export async function requeueMessages(round: Round): Promise<void> {
       '--header',
       'x-first-death-reason=rejected',
     ),
+    nothingLeft: "no message in 'q2' matches --header",
     // The first writes only declare the temporary exchanges.
     isTrigger: atWrite({position: Math.sqrt(plan.fault.position)}, 24 + 8 * origins.length),
     ...checkMove(round, definitions, new Map(origins.map(({name}) => [name, tested.backlogOf(name)]))),
