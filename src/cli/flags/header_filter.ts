@@ -1,6 +1,6 @@
 import {UsageError} from '../../lib/errors.js'
 import {Float} from '../../lib/float.js'
-import {isObject, type Json} from '../../lib/json.js'
+import {isObject, type Json, parseUserJson} from '../../lib/json.js'
 import type {HeaderFilter} from '../../operations/messages/move/header_filter.js'
 import {repeatable} from '../parser/flags.js'
 import {parsePairs} from './pairs.js'
@@ -24,10 +24,12 @@ export const headerFilterFlag = {
 export async function parseHeaderFilter(assignments: readonly string[] = []): Promise<HeaderFilter | undefined> {
   const filter = new Map<string, Json[]>()
   for (const assignment of assignments) {
-    const [[name, value]] = Object.entries(await parsePairs('header', [assignment])) as [[string, Json]]
+    const [name = ''] = Object.keys(await parsePairs('header', [assignment]))
     if (name === 'x-match') throw new UsageError('--header cannot select by x-match, which RabbitMQ reserves')
     if (Buffer.byteLength(name) > 255) throw new UsageError('the name in --header must not be longer than 255 bytes')
-    const values = new Set(filter.get(name)).add(assignment.slice(name.length + 1))
+    const text = assignment.slice(name.length + 1)
+    const value = (await parseUserJson(text).catch(() => text)) as Json
+    const values = new Set(filter.get(name)).add(text)
     if (value !== null && !isObject(value) && !Array.isArray(value)) values.add(value)
     if (Number.isInteger(value)) values.add(new Float(Number(value)))
     filter.set(name, [...values])

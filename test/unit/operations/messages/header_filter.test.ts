@@ -148,6 +148,15 @@ describe.each(['classic', 'quorum'])('move_messages --header from a %s queue', (
 })
 
 describe('--header', () => {
+  it('matches a number with a trailing zero as a number and as text', async () => {
+    broker.addQueue(
+      'a',
+      [1.5, '1.50', '1.5'].map((price, index) => ({payload: `m${index + 1}`, headers: {price}})),
+    )
+    await move('b', '--header', 'price=1.50')
+    expect(contents()).toEqual(['m3', 'm1,m2'])
+  })
+
   it('returns the other messages only after the last chunk, since a priority queue would put them first', async () => {
     broker.addQueue('a', createMessages(2001))
     await move('b', '--header', 'task=pdf')
