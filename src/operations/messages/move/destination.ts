@@ -59,7 +59,7 @@ export async function fetchMoveDestination(
   const findRisk = (current: VhostState, messages: number, since: number) =>
     findMoveRisk(client, current, name, {...request, total: messages, expiries}, since)
   const risk = isLossAllowed ? undefined : await findRisk(state, total, backlog.since)
-  if (risk) await refuse(client, state, risk, request)
+  if (risk) await refuse(client, state, risk, {...request, expiries})
   if (isChecked) {
     await assertSurvivesNodeFailure(client, request.source, queueRef)
     await assertDeadLettersRouted(client, state, name, request)
@@ -78,6 +78,8 @@ export async function fetchMoveDestination(
   }
 }
 
+type CheckedMove = MoveRequest & {expiries: readonly Expiry[]}
+
 function toNeeds(name: string, expiries: readonly Expiry[]): Needs {
   // For a single queue, `loadVhost` reads its consumers and its dead-letter route only if it has a limit of its own.
   if (expiries.some(({ttlMs}) => ttlMs !== undefined)) return {queues: 'all', exchanges: 'all'}
@@ -89,7 +91,7 @@ async function findMoveRisk(
   client: HttpClient,
   state: VhostState,
   name: string,
-  {source, total, filter, selected, expiries}: MoveRequest & {expiries: readonly Expiry[]},
+  {source, total, filter, selected, expiries}: CheckedMove,
   since: number,
 ): Promise<Risk | undefined> {
   const volume = filter ? {...smallestSelection, messages: selected ?? 1} : {messages: total}
@@ -98,14 +100,28 @@ async function findMoveRisk(
 }
 
 /** Refuses a move (2) for `risk`, and names the safe way if messages would expire. */
-async function refuse(client: HttpClient, state: VhostState, risk: Risk, request: MoveRequest): Promise<void> {
+async function refuse(client: HttpClient, state: VhostState, risk: Risk, request: CheckedMove): Promise<void> {
   const reason = describeRisk(risk)
   if (risk.cause !== 'message-ttl') throw dataLossError(reason)
+  const cycleQueue = findCycleQueue(state, risk.name, request.expiries)
+  if (cycleQueue !== undefined)
+    throw dataLossError(
+      `'${risk.name}' would drop the messages as a dead-letter cycle, because they have expired in '${cycleQueue}' before. Move them there directly`,
+    )
   if (request.routingKey === undefined && routesSomeKeys(state, risk.name)) {
     const cure = 'Add --routing-key with a key that its dead-letter exchange routes'
     return refuseUnread(client, await request.backlog.fetchSample(), `${reason}. ${cure}`)
   }
   throw dataLossError(`${reason}. Start its consumers first, or give it a dead-letter queue that keeps them`)
+}
+
+function findCycleQueue(state: VhostState, name: string, expiries: readonly Expiry[]): string | undefined {
+  const {deadLetterExchange: exchange, deadLetterKey} = state.retention(name)
+  if (exchange === undefined) return undefined
+  return expiries.flatMap(({routingKey, cycleQueues = []}) => {
+    const targets = state.routing.findReachableQueues(exchange, {routingKey: deadLetterKey ?? routingKey})
+    return cycleQueues.filter((queue) => targets.has(queue))
+  })[0]
 }
 
 /** Whether the loss of a queue's expired messages depends on their routing keys. */

@@ -8,6 +8,7 @@ import {supports} from '../../../model/capabilities.js'
 import {readDeaths} from '../../../model/deaths.js'
 import type {Expiry} from '../../../model/risks/arrivals.js'
 import type {VhostState} from '../../../model/vhost_state.js'
+import {hasAmqp10Clients} from '../../state/amqp10.js'
 import {listPermanentRetentions} from './delivery_limit.js'
 import {selectMessages} from './header_filter.js'
 import type {MoveRequest} from './request.js'
@@ -27,7 +28,9 @@ export async function listExpiries(
   const hasOwnTtl = state.findQueue(queue)?.type !== 'stream' && (await savesExpiringMessages(client, source))
   if (!hasOwnTtl && !state.mayDelay(queue)) return [unread]
   const sample = await backlog.fetchSample()
-  const readsDeaths = !supports(state.facts.rules.version, 'ignoredDeathHeader')
+  // A `local` shovel does not publish a message anew, and so keeps its history.
+  const readsDeaths =
+    !supports(state.facts.rules.version, 'ignoredDeathHeader') || (await hasAmqp10Clients(client, source.vhost))
   const expiries = selectMessages(sample.messages, filter).map((message) => {
     const {expiration, headers} = getProperties(message)
     return {

@@ -69,3 +69,13 @@ it('a backup is refused beside an AMQP 1.0 client, unless the queue is empty', a
   expect(broker.writes).toEqual([])
   for (const args of [['b'], ['a', '--allow-data-loss']]) expect(await backUp(...args)).toMatchObject({exitCode: 0})
 })
+
+it('a move by a local shovel is refused if the history that it keeps makes a dead-letter cycle', async () => {
+  const death = {queue: 'b', reason: 'expired', exchange: '', count: 1, time: 1, 'routing-keys': ['b']}
+  broker.addQueue('a', createMessages(1, {'x-death': [death]}))
+  broker.addQueue('delay', [], {'x-message-ttl': 50, 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'b'})
+  expect(await run('move_messages', 'a', 'delay')).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining('cycle'),
+  })
+})

@@ -116,7 +116,8 @@ describe.each(['dlx', ''])('a delay queue that dead-letters by key to the exchan
       fill(1, 'mails', {
         'x-death': [{queue: 'mails', reason, exchange: '', count: 1, time: 1, 'routing-keys': ['mails']}],
       })
-      expect(await move()).toMatchObject({exitCode})
+      const {exitCode: actual, stderr} = await move()
+      expect([actual, stderr.includes("cycle, because they have expired in 'mails'")]).toEqual([exitCode, exitCode > 0])
     },
   )
 })
