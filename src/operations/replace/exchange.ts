@@ -1,6 +1,7 @@
 import * as bulk from '../../client/api/definitions/bulk.js'
 import {fetchIdleMs} from '../../client/api/exchanges/idle_time.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
+import {findSetting} from '../../client/api/nodes/environment.js'
 import * as permissions from '../../client/api/permissions/index.js'
 import {listWithUnknownBindings} from '../../client/api/queues/unavailable.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
@@ -67,6 +68,9 @@ export async function describePublishers(client: HttpClient, exchange: ResourceR
   const loss = 'may lose the messages published during the replacement: stop any publishers, then accept this risk'
   if (idleMs === 'unknown') return `has no publish statistics (rates_mode is none), and ${loss}`
   if (Number.isFinite(idleMs)) return `has had publishers in the last ten minutes, and ${loss}`
+  // From 3.12, an exchange does not count MQTT publishes (seen on 4.2.5).
+  if ((await findSetting(client, 'exchange', 'rabbitmq_mqtt')) === exchange.name)
+    return `may have MQTT publishers, and ${loss}`
   return (await listAmqp10Publishers(client, exchange)).length > 0
     ? `may have AMQP 1.0 publishers, and ${loss}`
     : undefined

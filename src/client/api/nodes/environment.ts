@@ -17,10 +17,10 @@ export const findText = (client: HttpClient): Promise<string | undefined> =>
     .catch(ignoreError(MissingFromApi))
     .catch(ignoreStatus(401, 403, 404))
 
-/** Fetches a setting of `rabbit`, or `undefined` if it is unset or unreadable: `GET /api/config/effective`. */
-export async function findSetting(client: HttpClient, name: string): Promise<Term | undefined> {
+/** Fetches a setting of an application, or `undefined` if it is unset or unreadable: `GET /api/config/effective`. */
+export async function findSetting(client: HttpClient, name: string, application = 'rabbit'): Promise<Term | undefined> {
   const text = await findText(client)
-  return text === undefined ? undefined : getProplistValue(parseTerm(text), 'rabbit', name)
+  return text === undefined ? undefined : getProplistValue(parseTerm(text), application, name)
 }
 
 /** Lists the running Erlang applications, including plugins, in a response of `GET /api/config/effective`. */

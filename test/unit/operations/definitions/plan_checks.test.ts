@@ -440,6 +440,14 @@ describe('the replacement of a queue', () => {
   })
 
   it.each([
+    ['x', true],
+    ['amq.topic', false],
+  ])('with %s as mqtt.exchange, is a risk for the exchange: %s', async (name, isRisk) => {
+    broker.responses.set('/config/effective', Buffer.from(`[{rabbitmq_mqtt,[{exchange,<<"${name}">>}]}]`))
+    expect((await listRisks(exchangeReplacement)).includes('MQTT publishers')).toBe(isRisk)
+  })
+
+  it.each([
     ['web', true],
     ['other', false],
   ])('with a QoS 0 subscription of user %s, is a risk: %s', async (user, isRisk) => {
