@@ -145,9 +145,11 @@ export class PlanRunner {
 
   /** Computes the plan, and prints its notes to stderr, without repeating those of earlier calls. */
   async plan(options: AnalysisOptions = {}): Promise<Comparison> {
-    this.#comparison = await this.#steps.compare({...options, idlePeriods: this.#idlePeriods})
+    const flags = this.#steps.getFlags()
+    const ignoresUnseenPublishers = flags['allow-data-loss'] === true && !flags.disconnect && flags.expect === undefined
+    this.#comparison = await this.#steps.compare({...options, ignoresUnseenPublishers, idlePeriods: this.#idlePeriods})
     const {notes, plan} = this.#comparison
-    const unmatchedNotes = (this.#steps.getFlags()['allow-data-loss-for'] ?? [])
+    const unmatchedNotes = (flags['allow-data-loss-for'] ?? [])
       .filter((name) => !plan.risks.some((risk) => hasName(risk, name)))
       .map((name) => `--allow-data-loss-for '${name}' matches no name under "Risk of message loss"`)
     for (const note of [...notes, ...unmatchedNotes]) {

@@ -41,6 +41,12 @@ interface QueueUsers {
   publisherRisk?: string | undefined
 }
 
+interface ClientOptions {
+  loaded: ClientFacts | undefined
+  acceptsAllRisks: boolean
+  ignoresUnseenPublishers: boolean
+}
+
 export const noQueueUsers: QueueUsers = {users: [], receivers: []}
 
 /**
@@ -52,7 +58,7 @@ export async function fetchClientEffects(
   before: VhostState,
   after: VhostState,
   changes: readonly Change[],
-  {loaded, acceptsAllRisks}: {loaded: ClientFacts | undefined; acceptsAllRisks: boolean},
+  {loaded, acceptsAllRisks, ignoresUnseenPublishers}: ClientOptions,
 ) {
   const {vhost} = before.facts
   const [{activities, declarations: current}, directPublishers, absentUsers] = await Promise.all([
@@ -60,7 +66,10 @@ export async function fetchClientEffects(
     findPublishers(client, {vhost, name: ''}),
     listUsersBlockedByOtherRuns(client, vhost),
   ])
-  const otherUsers = [...listUsers(directPublishers), ...absentUsers.map(({user}) => user)]
+  const directUsers = ignoresUnseenPublishers
+    ? await listSeenUsers(client, vhost, directPublishers)
+    : listUsers(directPublishers)
+  const otherUsers = [...directUsers, ...absentUsers.map(({user}) => user)]
   const replacements = changes.filter(replacesQueue)
   const publisherRisk = acceptsAllRisks
     ? undefined
@@ -102,6 +111,11 @@ export async function fetchClientEffects(
 
 const listUsers = ({permitted, connected}: Publishers): string[] =>
   permitted === 'unknown' ? connected : [...permitted, ...connected]
+
+async function listSeenUsers(client: HttpClient, vhost: string, {isActive, connected}: Publishers): Promise<string[]> {
+  const seen = isActive ? await listPublishers(client, vhost, await hasRates(client)) : []
+  return [...connected, ...seen.map(({user}) => user)]
+}
 
 /** If the replacement stops no publisher, planning can already tell whether one remains. Otherwise the replacement does. */
 async function describeRemainingPublishers(

@@ -75,6 +75,8 @@ export interface AnalysisOptions {
   loaded?: ReadonlyMap<string, LoadedVhost>
   /** Whether every risk is accepted. Planning then waits for no current counts, and so may report more risks. */
   acceptsAllRisks?: boolean
+  /** Whether users who may publish to the default exchange, but have no connected publisher, need not be blocked. */
+  ignoresUnseenPublishers?: boolean
   /** Receives the observations of quorum queues, so that applying the plan need not wait for their counts again. */
   idlePeriods?: IdlePeriods
 }
@@ -83,7 +85,7 @@ export interface AnalysisOptions {
 export async function analyseChanges(
   client: HttpClient,
   changes: readonly Change[],
-  {loaded, acceptsAllRisks = false, idlePeriods = new Map()}: AnalysisOptions,
+  {loaded, acceptsAllRisks = false, ignoresUnseenPublishers = false, idlePeriods = new Map()}: AnalysisOptions,
 ): Promise<Analysis> {
   if (!acceptsAllRisks) await observeDeletedQueues(client, changes, idlePeriods)
   const since = clock.now()
@@ -93,7 +95,12 @@ export async function analyseChanges(
     const known = loaded?.get(name)
     const state = known ? group.some(needsState) && known.state : await loadAffectedState(client, name, group)
     const analysis = state
-      ? await analyseVhost(client, group, {since, acceptsAllRisks, idlePeriods}, {...known, state})
+      ? await analyseVhost(
+          client,
+          group,
+          {since, acceptsAllRisks, ignoresUnseenPublishers, idlePeriods},
+          {...known, state},
+        )
       : {changes: group.map((each) => (isPolicyKind(each.kind) ? withEffects(each, {queues: 0}) : each)), risks: []}
     const described = await withDefaultTypeEffects(client, analysis.changes, known)
     const checked = await withDefaultTypeBlockers(client, name, described)
@@ -112,7 +119,7 @@ export async function analyseChanges(
 async function analyseVhost(
   client: HttpClient,
   planned: readonly Change[],
-  {since, acceptsAllRisks, idlePeriods}: {since: number; acceptsAllRisks: boolean; idlePeriods: IdlePeriods},
+  {since, idlePeriods, ...consent}: Required<Omit<AnalysisOptions, 'loaded'>> & {since: number},
   loaded: Partial<LoadedVhost> & {state: VhostState},
 ): Promise<Analysis> {
   const before = await ignorePendingDeletions(client, loaded.state)
@@ -121,7 +128,7 @@ async function analyseVhost(
   const findStateEffects = indexStateEffects(before, after)
   // Without statistics, the plan can be shown, and its preflight refuses the replacements.
   const findClientEffects = planned.some(replacesQueue)
-    ? await fetchClientEffects(client, before, after, planned, {loaded: loaded.clients, acceptsAllRisks}).catch(
+    ? await fetchClientEffects(client, before, after, planned, {loaded: loaded.clients, ...consent}).catch(
         ignoreError(StatisticsDisabled),
       )
     : undefined
@@ -144,7 +151,7 @@ async function analyseVhost(
       clientRisks.push(toRisk(toRiskObject(change), duringReplacement(nodeFailureDetail)))
   }
   const findRisks = (each: VhostState) => findPlanRisks(each, changes)
-  const {risks, state} = acceptsAllRisks
+  const {risks, state} = consent.acceptsAllRisks
     ? assumeChangeRisks(before, findRisks)
     : await measureChangeRisks(client, before, findRisks, since, idlePeriods)
   const returns = await analyseReturns(client, before, changes)

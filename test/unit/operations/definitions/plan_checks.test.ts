@@ -398,6 +398,23 @@ describe('the replacement of a queue', () => {
     expect((await planChange()).effects.blockedUsers).toEqual(blockedUsers)
   })
 
+  it.each([
+    ['', false, true, true],
+    ['--allow-data-loss', false, false, false],
+    ['--allow-data-loss', true, true, true],
+    ['--allow-data-loss --disconnect', false, false, true],
+  ])(
+    'with "%s", and a publisher that is connected: %s, needs --disconnect: %s',
+    async (flags, isConnected, isRefused, blocks) => {
+      broker.responses.set('/vhosts/permissions', [{user: 'web', write: '.*', read: ''}])
+      if (isConnected) setChannel({user: 'web', message_stats: {publish: 1}})
+      setLastPublish(() => clock.now() - 60_000)
+      const outcome = await run('apply', toFile(queueReplacement), '--replace', ...flags.split(' ').filter(Boolean))
+      expect(outcome.stderr.includes('needs --disconnect')).toBe(isRefused)
+      expect(outcome.stdout.includes('blocks clients of web')).toBe(blocks)
+    },
+  )
+
   it('reaches no delivery limit by blocking publishers', async () => {
     setQueue(quorum)
     broker.policies.set('p', createPolicy({'delivery-limit': -1}, {name: 'p', pattern: '^q$'}))
