@@ -1,8 +1,9 @@
 import {mkdtempSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import {setTimeout} from 'node:timers/promises'
+import {setTimeout, setTimeout as sleep} from 'node:timers/promises'
 import {describe, expect, it, type TestContext} from 'vitest'
+import {countingDelayMs} from '../../src/operations/state/publishers.js'
 
 import {sendRequest} from '../helpers/live/requests.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
@@ -27,6 +28,8 @@ async function readState(application: Application) {
 }
 
 async function convertAll(application: Application, ...args: string[]) {
+  // A publisher that the plan cannot see yet would fail the conversion.
+  await sleep(countingDelayMs)
   await application.rmqctl('convert_queues', '--disconnect', ...args)
   const {quorumQueues} = await readState(application)
   expect(quorumQueues).toEqual(expect.arrayContaining([application.framework.queue, deadLetterQueue]))

@@ -10,7 +10,7 @@ import {meetsMinVersion} from '../helpers/broker/versions.js'
 import {startAuthServer} from '../helpers/live/http_auth.js'
 import {clusterPollOptions, runCtl, takeDown} from '../helpers/live/nodes.js'
 import {createTokenIssuer} from '../helpers/live/oauth.js'
-import {drainQueue, fillQueue, fillQueueByExchange} from '../helpers/live/queue_messages.js'
+import {drainQueue, fillQueueByExchange} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {type State, targetVersion} from './states.js'
 
@@ -129,7 +129,7 @@ export async function populate(first: Broker, last: Broker, isStock: boolean): P
       ] as const)) {
     await sendRequest(node, 'PUT', encodePath`/queues/${sharedVhost}/${name}`, {durable: true})
     await sendRequest(node, 'POST', encodePath`/bindings/${sharedVhost}/e/amq.topic/q/${name}`, {routing_key: name})
-    await fillQueue(node, sharedVhost, name, messageIds.length)
+    await fillQueueByExchange(node, sharedVhost, name, messageIds.length)
   }
 }
 
