@@ -76,6 +76,19 @@ describe('get_messages', () => {
   })
 
   it.each([
+    [101, true],
+    [100, false],
+  ])('with --count %i waits until a classic queue has requeued the messages: %s', async (count, waits) => {
+    const queue = broker.addQueue('orders', createMessages(200))
+    broker.once(/^POST \/queues/, () => {
+      queue.overrides = {messages_ready: 150}
+      setInterval(() => (queue.overrides = {}), 3000)
+    })
+    expect(await run('get_messages', 'orders', '--raw', `--count=${count}`)).toMatchObject({exitCode: 0})
+    expect(queue.overrides.messages_ready === undefined).toBe(waits)
+  })
+
+  it.each([
     [2501, '--raw', 2],
     [2501, '--remove --formatter=json', 2],
     [2500, '--raw', 0],

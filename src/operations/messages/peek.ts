@@ -2,12 +2,14 @@ import type {ReceivedMessage} from '../../client/api/messages/index.js'
 import {getProperties} from '../../client/api/messages/losses.js'
 import {fetchPolicyRules} from '../../client/api/policies/rules.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {HttpError, isTransient, TooLarge, ToolError} from '../../lib/errors.js'
+import {HttpError, ignoreError, isTransient, TooLarge, ToolError} from '../../lib/errors.js'
+import {poll} from '../../lib/poll.js'
 import {supports} from '../../model/capabilities.js'
 import type {PolicyRules} from '../../model/effective_policy.js'
 import type {RetryDelay} from '../../model/retention.js'
 import type {Context} from '../../output/context.js'
 import {checkTag} from '../preflight.js'
+import {fetchDepth, type ResourceRef} from '../state/counts.js'
 import {
   clearTemporaryPolicy,
   copyPolicy,
@@ -137,6 +139,34 @@ export const countRequeues = (message: ReceivedMessage): number =>
  */
 export const selectExceeded = ({risk, limit, uncounted}: PeekPlan, peeked: readonly ReceivedMessage[]) =>
   risk ? peeked.slice(uncounted).filter((message) => countRequeues(message) >= limit) : []
+
+/** How long to wait without progress. Consumers can keep the count of unacknowledged messages from falling back. */
+const requeueTimeoutMs = 5000
+
+/**
+ * Runs a `request` that peeks at a classic queue, and waits until the messages are ready again. The broker responds before
+ * that, so a move that followed at once would leave some behind.
+ */
+export async function awaitingRequeues<T>(
+  client: HttpClient,
+  queue: ResourceRef,
+  request: () => Promise<T>,
+): Promise<T> {
+  // The peek reports what is wrong with the queue, and its result must not be lost to a failed count.
+  const countHeld = async () => (await fetchDepth(client, queue).catch(ignoreError(ToolError)))?.messages_unacknowledged
+  const before = await countHeld()
+  const result = await request()
+  if (before === undefined) return result
+  let lowest = Number.POSITIVE_INFINITY
+  const watch = async (resetTimeout: () => void) => {
+    const held = (await countHeld()) ?? before
+    if (held < lowest) resetTimeout()
+    lowest = Math.min(lowest, held)
+    return held
+  }
+  await poll(watch, {until: (held) => held <= before, intervalMs: 50, timeoutMs: requeueTimeoutMs})
+  return result
+}
 
 /** A broker that has responded has requeued the messages. After an abandoned request, it may hold them indefinitely. */
 function mayHoldMessages(error: unknown): boolean {

@@ -10,6 +10,7 @@ import {it as isolatedIt} from '../../helpers/live/isolated_vhost.js'
 import {drainQueue, fillQueue, requeueHead} from '../../helpers/live/queue_messages.js'
 import {sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
 import {isVersionAtLeast} from '../../helpers/live/version.js'
 
 const ids = (count: number) => Array.from({length: count}, (_, id) => `${id}`)
@@ -93,6 +94,20 @@ describe.concurrent('a look', () => {
     expect(await copy('--remove', 'long')).toMatchObject({exitCode: 0})
     expect(payloadsIn(file)).toEqual(ids(2501))
     expect(await rmqctl('get_messages', '--count=10000', '--raw', 'short')).toMatchObject({stdout: lines(10)})
+  })
+
+  it('has requeued all messages when it ends', async ({isolatedVhost: {vhost, declare}, expect}) => {
+    await Promise.all([declare('q'), declare('parked')])
+    await fillQueue(broker, vhost, 'q', 2500)
+    // The start of a second process would take longer than the requeueing.
+    const stdin = [
+      ['get_messages', '--count=2500', '--raw', 'q'],
+      ['move_messages', 'q', 'parked'],
+    ]
+      .map((line) => `${line.join(' ')} -p '${vhost}'\n`)
+      .join('')
+    expect(await runRmqctl(broker, ['batch', '-'], {...asRmqctl, stdin})).toMatchObject({exitCode: 0})
+    expect(await drainQueue(broker, vhost, 'parked')).toEqual(ids(2500))
   })
 
   it.for([

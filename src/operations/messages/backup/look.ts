@@ -3,7 +3,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import type {Queue} from '../../../model/queue.js'
 import type {Context} from '../../../output/context.js'
 import {OrderedPeek} from '../ordered_peek.js'
-import {findPeekDelay, type Peek, type PeekPlan} from '../peek.js'
+import {awaitingRequeues, findPeekDelay, type Peek, type PeekPlan} from '../peek.js'
 import {returnExceeded} from './exceeded_messages.js'
 
 interface LookOptions {
@@ -23,6 +23,9 @@ interface Look {
   /** How many messages have exceeded the delivery limit, and have not returned to the queue exactly. */
   lostCount: number
 }
+
+/** A classic queue requeues this many messages before another command can start. */
+const quickRequeueCount = 100
 
 /** Fetches the first messages of a queue, and leaves it with the same messages in the same order if it can. */
 export async function lookAtMessages(client: HttpClient, {io, shutdown}: Context, options: LookOptions): Promise<Look> {
@@ -46,7 +49,8 @@ export async function lookAtMessages(client: HttpClient, {io, shutdown}: Context
       lostCount += await returnExceeded(client, io, options, [...exceeded.values()])
     },
   })
-  const request = running.run(count)
+  const isSlowToRequeue = queue.type !== 'quorum' && count > quickRequeueCount
+  const request = isSlowToRequeue ? awaitingRequeues(client, queue, () => running.run(count)) : running.run(count)
   const removeHook = plan.risk && shutdown.addHook(async () => void (await request))
   const received = await request.finally(removeHook)
   if (running.isAbandoned)

@@ -2,11 +2,9 @@ import * as messages from '../../../client/api/messages/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {DryRunEnd} from '../../../client/http/guards.js'
 import {HttpError, TooLarge, ToolError} from '../../../lib/errors.js'
-import {poll} from '../../../lib/poll.js'
 import type {Context} from '../../../output/context.js'
-import {fetchDepth, type QueueDepth} from '../../state/counts.js'
 import {OrderedPeek} from '../ordered_peek.js'
-import {planPeek, withPeeks} from '../peek.js'
+import {awaitingRequeues, planPeek, withPeeks} from '../peek.js'
 import {dataLossError} from './errors.js'
 import type {MoveSource} from './source.js'
 
@@ -27,7 +25,6 @@ export interface Sample {
 export const maxSampleSize = ({type}: Pick<MoveSource, 'type'>): number => (type === 'quorum' ? 30 : 1000)
 
 const maxPeekDurationMs = 60_000
-const requeueTimeoutMs = 5000
 /** `OrderedPeek` tells messages apart by their content, so it gets the start of each payload. */
 const distinctiveBytes = 1024
 
@@ -67,14 +64,8 @@ async function peek(client: HttpClient, context: Context, source: MoveSource, to
   }
 }
 
-async function peekAtClassicQueue(client: HttpClient, source: MoveSource, count: number) {
-  const before = await fetchDepth(client, source)
-  const peeked = await messages.get(client, source, {count, ackMode: 'keep', truncate: 0})
-  // The broker responds before it has requeued the messages, and a shovel would skip those that are not back yet.
-  const until = (depth: QueueDepth) => depth.messages_unacknowledged <= before.messages_unacknowledged
-  await poll(() => fetchDepth(client, source), {until, intervalMs: 20, timeoutMs: requeueTimeoutMs})
-  return peeked
-}
+const peekAtClassicQueue = (client: HttpClient, source: MoveSource, count: number) =>
+  awaitingRequeues(client, source, () => messages.get(client, source, {count, ackMode: 'keep', truncate: 0}))
 
 async function peekAtQuorumQueue(client: HttpClient, context: Context, source: MoveSource) {
   if (source.risk || source.retryDelay) return []
