@@ -119,6 +119,7 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
   async #confirm(doubts: Doubts, signal: AbortSignal): Promise<boolean> {
     if (!this.io.canPrompt || signal.aborted) return false
     this.io.alert(...describeDoubts(this.args.queue, doubts))
-    return confirm({...this.context, signal}, 'Requeue messages to these queues?')
+    const question = `Requeue messages to these queues${doubts.rekeyed.length > 0 ? ', with the replaced keys' : ''}?`
+    return confirm({...this.context, signal}, question)
   }
 }

@@ -82,7 +82,10 @@ describe('requeue_messages', () => {
     expect(['orders', 'mails', 'failed'].map(broker.getPayloads)).toEqual([['old'], ['from mails'], ['from orders']])
   })
 
-  it('does not peek at the dead letters in a quorum queue, which would count as deliveries', async () => {
+  it('does not peek at the dead letters in a quorum queue if they have kept their keys', async () => {
+    broker.addExchange('dlx', 'fanout')
+    broker.bind('dlx', 'failed')
+    for (const name of ['orders', 'mails']) broker.addQueue(name, [], {'x-dead-letter-exchange': 'dlx'})
     broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')], {'x-queue-type': 'quorum'})
     expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
     expect(broker.writes).not.toContain('POST /queues/failed/get')
@@ -263,6 +266,18 @@ describe.each(['classic', 'quorum'])('the routing key of a message that is reque
       expect(listKeys()).toEqual([...new Set(keys)])
     })
   })
+
+  it.each([
+    [3, 0, ['orders']],
+    [1001, 2, []],
+  ])(
+    'is not taken from the binding if %i messages came through the default exchange',
+    async (count, exitCode, keys) => {
+      arrange(['order.paid'], Array(count).fill('orders'))
+      expect(await requeue()).toMatchObject({exitCode})
+      expect(listKeys()).toEqual(keys)
+    },
+  )
 
   it('does not hold up the messages of another origin', async () => {
     arrange(['order.*'], ['order.paid', 'order.new']).push(deadLetter('mails'))

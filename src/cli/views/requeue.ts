@@ -2,6 +2,8 @@ import type {HttpClient} from '../../client/http/client.js'
 import {ToolError} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
 import type {Doubts, RequeueResult} from '../../operations/messages/move/requeue.js'
+import {maxSampleSize} from '../../operations/messages/move/sample.js'
+import type {MoveSource} from '../../operations/messages/move/source.js'
 import {describeDeliveries} from '../../operations/messages/move/staged_route.js'
 import type {ResourceRef} from '../../operations/state/counts.js'
 import {fromJson} from '../../output/columns.js'
@@ -36,7 +38,7 @@ export function describeDoubts(source: string, {untrusted, rekeyed}: Doubts): st
       untrusted,
     ),
     ...toSection(
-      'The messages of these queues would return with the routing key that replaced theirs, because their original keys may differ:',
+      'These queues have replaced the routing keys of their dead letters. rmqctl can restore a key only if all had the same, which is not certain:',
       rekeyed,
     ),
   ]
@@ -48,7 +50,7 @@ export function describeDoubts(source: string, {untrusted, rekeyed}: Doubts): st
  */
 export function createRemainderError(
   client: HttpClient,
-  {vhost, name}: ResourceRef,
+  {vhost, name, type}: MoveSource,
   {result, unmatched, unconfirmed}: RequeueResult,
 ): ToolError {
   const subject = pluralize(unmatched, 'message has', 'messages have')
@@ -60,9 +62,15 @@ export function createRemainderError(
   }
   const notes = describeDoubts(name, unconfirmed)
   if (rekeyed.length > 0)
-    notes.push('To set a key, use move_messages --routing-key. To requeue them with the replaced key, add --yes.')
+    notes.push(
+      `If they had one key, requeue up to ${maxSampleSize({type})} at a time with --count, or use move_messages --routing-key. To requeue them with the replaced key, add --yes.`,
+    )
   if (untrusted.length > 0) notes.push('To requeue to these and any others that are named, add --yes.')
+  const [refusal, lack] =
+    untrusted.length > 0
+      ? ['the queues of origin were not confirmed', 'no confirmed queue of origin']
+      : ['the original routing keys are unknown', 'an unknown original routing key']
   return result.moved + result.returned === 0
-    ? new ToolError('nothing was moved: the queues of origin were not confirmed.', 'differs', {notes})
-    : new ToolError(`${subject} no confirmed queue of origin.`, 'partial', {notes})
+    ? new ToolError(`nothing was moved: ${refusal}.`, 'differs', {notes})
+    : new ToolError(`${subject} ${lack}.`, 'partial', {notes})
 }

@@ -61,6 +61,8 @@ export async function requeueMessages(round: Round): Promise<void> {
       'q2',
       '--header',
       'x-first-death-reason=rejected',
+      // The origins have several binding keys.
+      '--yes',
     ),
     nothingLeft: "no message in 'q2' matches --header",
     // The first writes only declare the temporary exchanges.

@@ -62,8 +62,8 @@ describe.concurrent('requeue_messages', () => {
       await waitForMessages(broker, vhost, 'dead', 80)
       const {stdout, stderr} = await rmqctl('requeue_messages', '--formatter', 'json', '--trace-http', 'dead')
       expect(JSON.parse(stdout)).toEqual({queues: {work3: 40, work17: 40}, remaining: 0})
-      // A peek would reorder a quorum queue, and count toward its delivery limit.
-      if (type === 'quorum') expect(stderr).not.toMatch(/^POST \S+\/dead\/get /m)
+      // Each peek counts toward the delivery limit of a quorum queue.
+      expect(stderr.match(/^POST \S+\/dead\/get /gm)).toHaveLength(1)
       expect(stderr.match(/^PUT \S+\/api\/queues\//gm)).toHaveLength(5)
       for (const name of ['work3', 'work17']) expect(await drainQueue(broker, vhost, name)).toEqual(numbers(40))
     })

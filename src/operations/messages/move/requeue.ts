@@ -134,9 +134,9 @@ class Requeue {
   get #needsSample(): boolean {
     const {source, filter, confirm} = this.options
     const {expected} = this.#origins
-    const choices = expected.map((name) => this.#chooseKey(name))
-    if (source.type === 'quorum') return choices.includes('unknown') || (confirm !== undefined && expected.length === 0)
-    return filter !== undefined || choices.length !== 1 || choices[0] !== 'unchanged'
+    if (expected.some((name) => this.#chooseKey(name) !== 'unchanged')) return true
+    if (source.type === 'quorum') return confirm !== undefined && expected.length === 0
+    return filter !== undefined || expected.length !== 1
   }
 
   #chooseKey = (queue: string): KeyChoice => chooseKey(this.state, this.#origins, queue, this.#sample)
