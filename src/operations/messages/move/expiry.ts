@@ -1,6 +1,7 @@
+import * as consumers from '../../../client/api/consumers.js'
 import {getProperties} from '../../../client/api/messages/losses.js'
 import {fetchPolicyRules} from '../../../client/api/policies/rules.js'
-import * as queues from '../../../client/api/queues/index.js'
+import {hasStatistics} from '../../../client/api/statistics.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupValues} from '../../../lib/collections.js'
 import type {JsonObject} from '../../../lib/json.js'
@@ -47,12 +48,9 @@ export async function listExpiries(
 
 /** In a source without a consumer or a dead-letter exchange, messages with their own TTL would be dropped even sooner. */
 async function savesExpiringMessages(client: HttpClient, source: MoveSource): Promise<boolean> {
-  const [rules, queue] = await Promise.all([
-    fetchPolicyRules(client, source.vhost),
-    queues.find(client, source.vhost, source.name, ['name', 'consumers']),
-  ])
-  const deadLetters = listPermanentRetentions(source, rules).some((each) => each.deadLetterExchange !== undefined)
-  return deadLetters || queue?.consumers !== 0
+  const retentions = listPermanentRetentions(source, await fetchPolicyRules(client, source.vhost))
+  if (retentions.some((each) => each.deadLetterExchange !== undefined)) return true
+  return !(await hasStatistics(client)) || (await consumers.listOfQueue(client, source)).length > 0
 }
 
 /** Lists the queues that have dead-lettered a message since a consumer last rejected it. */
