@@ -56,7 +56,7 @@ describe('move_messages', () => {
     broker.addQueue('a', createMessages(3), {'x-queue-type': 'quorum'})
     broker.on(/^GET \/nodes/, () => [200, ['one', 'two'].map((host) => ({name: `rabbit@${host}`, running: true}))])
     // Only the listing queries the leader.
-    const followerView = {name: 'a', vhost: '/', type: 'quorum', state: 'running', arguments: {}}
+    const followerView = {name: 'a', vhost: '/', type: 'quorum', state: 'running', arguments: {}, consumer_details: []}
     broker.on(/^GET \/queues\/a$/, () => [200, {...followerView, messages: 0, messages_ready: 0}])
     expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
     expect(contents()).toEqual({a: [], b: ['m1', 'm2', 'm3']})

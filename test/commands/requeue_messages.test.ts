@@ -75,6 +75,7 @@ describe('requeue_messages', () => {
   it('keeps the messages for a full queue that it finds during the move, and reports the others', async () => {
     broker.addQueue('orders', [{payload: 'old'}], {...toFailed, 'x-max-length': 1, 'x-expires': 1000})
     broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')], {'x-queue-type': 'quorum'})
+    broker.on(/^POST \/queues\/failed\/get/, () => [500])
     expect(await run('requeue_messages', 'failed')).toMatchObject({
       exitCode: 3,
       stderr: expect.stringMatching(/moved to 'orders'.*\n1 message requeued to 'mails'/),

@@ -79,7 +79,7 @@ describe('a staging queue', () => {
     const policy = {vhost: '/', name: 'cap', pattern: '^r', 'apply-to': 'queues', priority: 0, definition}
     broker.on(/^GET \/operator-policies/, () => [200, [policy]])
     expect(await requeue()).toMatchObject({exitCode})
-    expect(broker.writes.length > 0).toBe(exitCode === 0)
+    expect([broker.startedShovels.length > 0, broker.leftovers]).toEqual([exitCode === 0, []])
   })
 
   it.each([
