@@ -97,6 +97,6 @@ export function warnOfRequeues(io: Io, name: string, plan: PeekPlan, counted: re
   const remaining = Math.max(0, plan.limit - maxOf(counted.map(countRequeues)) - 1)
   if (remaining < fewRequeues || (plan.risk && plan.deadLetterQueues.length === 0))
     io.warn(
-      `Warning: each get counts toward the delivery limit. After ${pluralize(remaining, 'more requeue')}, the broker may drop or dead-letter a message from '${name}'.`,
+      `Warning: each look counts toward the delivery limit, and a repeated one twice. After ${pluralize(remaining, 'more requeue')}, the broker may drop or dead-letter a message from '${name}'.`,
     )
 }

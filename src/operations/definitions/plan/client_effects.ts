@@ -69,6 +69,7 @@ export async function fetchClientEffects(
   const directUsers = ignoresUnseenPublishers
     ? await listSeenUsers(client, vhost, directPublishers)
     : listUsers(directPublishers)
+  const blocksPermittedUsers = directUsers.some((user) => !directPublishers.connected.includes(user))
   const otherUsers = [...directUsers, ...absentUsers.map(({user}) => user)]
   const replacements = changes.filter(replacesQueue)
   const publisherRisk = acceptsAllRisks
@@ -102,6 +103,7 @@ export async function fetchClientEffects(
     const subscription = subscriptions.find((each) => each.users.some((user) => users.includes(user)))?.name
     return {
       queueUsers: {users, receivers: activity?.users ?? [], subscription, publisherRisk},
+      ...(blocksPermittedUsers && {blocksPermittedUsers}),
       hasReceivers: (activity?.users.length ?? 0) + absentUsers.length > 0,
       blockedSources: new Map(sources.map((source) => [source.name, source.consumerCount])),
       ...(activity && predictBehaviour(before.queueState(name), after.queueState(name), activity, declarations)),

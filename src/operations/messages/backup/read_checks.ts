@@ -76,11 +76,12 @@ async function assertCanBackUp(client: HttpClient, queue: Queue): Promise<void> 
     )
 }
 
-function findCap({queue: {name}, plan: {risk, maxCount, orderedCount}, kind}: Read): Cap {
+function findCap({queue: {name, type}, plan: {risk, maxCount, orderedCount}, kind}: Read): Cap {
   const isLook = kind === 'look'
   const toCap = (count: number, harm: string): Cap => {
+    const move = type === 'quorum' ? 'move them all to a classic queue' : 'move them in parts to other queues'
     const alternatives = isLook
-      ? `take the messages out with --remove --output-file, or move up to ${maxRequeuedCount} to another classic queue with move_messages --count and look there`
+      ? `take the messages out with --remove --output-file, or ${move} with move_messages and look there`
       : 'or --output-file, which works in batches'
     return {count, reason: `${harm}. Use --count ${count} or less, ${alternatives}.`}
   }

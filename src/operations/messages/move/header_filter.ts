@@ -9,7 +9,6 @@ import type {Retention} from '../../../model/retention.js'
 import {findOverflows} from '../../../model/risks/arrivals.js'
 import type {ResourceRef} from '../../state/counts.js'
 import type {Backlog} from './backlog.js'
-import {dataLossError} from './errors.js'
 import {maxSampleSize} from './sample.js'
 
 /** Selects the messages in which every named header has one of its values. */
@@ -48,8 +47,9 @@ export async function assertSelectsHeaders(filter: HeaderFilter, {fetchSample}: 
   for (const name of [...filter.keys()].filter((each) => propertyNames.includes(each))) {
     const properties = (await fetchSample()).messages.map(getProperties)
     if (properties.some((each) => name in each) && !properties.some(({headers = {}}) => name in headers))
-      throw dataLossError(
-        `${name} is a property of these messages, and --header selects only by headers. Choose a header that get_messages shows`,
+      throw new ToolError(
+        `nothing was moved: ${name} is a property of these messages, and --header selects only by headers. Choose a header that get_messages shows. To search all messages for such a header anyway, add --allow-data-loss.`,
+        'differs',
       )
   }
 }

@@ -410,7 +410,7 @@ describe('the replacement of a queue', () => {
       if (isConnected) setChannel({user: 'web', message_stats: {publish: 1}})
       setLastPublish(() => clock.now() - 60_000)
       const outcome = await run('apply', toFile(queueReplacement), '--replace', ...flags.split(' ').filter(Boolean))
-      expect(outcome.stderr.includes('needs --disconnect')).toBe(isRefused)
+      expect(/needs --disconnect.*last ten minutes/s.test(outcome.stderr)).toBe(isRefused)
       expect(outcome.stdout.includes('blocks clients of web')).toBe(blocks)
     },
   )
