@@ -6,7 +6,7 @@ import amqp from 'amqplib'
 import {afterAll, describe, expect} from 'vitest'
 import {runUntil} from '../../helpers/live/interruptions.js'
 import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue, rejectAll} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueue, fillQueueByExchange, rejectAll} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {waitForConsumers, waitForMessages} from '../../helpers/live/statistics.js'
@@ -109,7 +109,7 @@ describe('a replacement', () => {
     await rmqctl('set_policy', 'p', '^[0-3]$', '{"dead-letter-exchange":"amq.fanout","queue-mode":"lazy"}')
     await Promise.all(ids(5).map((name) => declare(name)))
     await rmqctl('declare_binding', 'amq.fanout', '4')
-    for (const name of ids(5)) await fillQueue(broker, vhost, name, 3)
+    for (const name of ids(5)) await fillQueueByExchange(broker, vhost, name, 3)
     const requests: string[] = []
     const record = {test: (request: string) => requests.push(request) > 0}
     const {output} = await runUntil(broker, ['convert_queues', '-p', vhost, '--dry-run'], record, () => {})

@@ -5,6 +5,7 @@ import amqp from 'amqplib'
 import {afterAll, afterEach, describe, expect, it} from 'vitest'
 
 import {callApi} from '../../helpers/broker/api.js'
+import {fillQueueByExchange} from '../../helpers/live/queue_messages.js'
 import {sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {asRmqctl, exportWithRabbitmqctl, runRmqctl, runRmqctlInNewProcess} from '../../helpers/live/tools.js'
@@ -96,14 +97,6 @@ async function state() {
   const lists = Object.entries({users, vhosts, ...rest}).filter(([, items]) => Array.isArray(items))
   return Object.fromEntries(lists.map(([name, items]) => [name, (items as unknown[]).map(textOf).sort()]))
 }
-
-const publish = (queue: string, payload = 'x') =>
-  send('POST', `/exchanges/${v}/amq.default/publish`, {
-    routing_key: queue,
-    payload,
-    payload_encoding: 'string',
-    properties: {},
-  })
 
 const depthOf = async (queue: string) => {
   const all = await send('GET', `/queues/${v}?disable_stats=true&enable_queue_totals=true`)
@@ -240,7 +233,7 @@ parameters: [{component: federation-upstream, name: up, value: {uri: [amqp://h]}
 
   it('replaces a queue only if --replace allows it, and keeps its messages and bindings', async () => {
     await populate()
-    await publish('plain')
+    await fillQueueByExchange(broker, vhost, 'plain', 1)
     const file = inFile([{name: 'plain', type: 'classic', arguments: {'x-max-length': 20}}])
     const before = await state()
     for (const options of [[], ['--allow-data-loss']]) {

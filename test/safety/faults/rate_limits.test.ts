@@ -14,7 +14,7 @@ import {
 } from '../../helpers/intercepting_proxy.js'
 import {collectOutcome} from '../../helpers/live/fault_proxy.js'
 import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue, rejectAll} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueue, fillQueueByExchange, rejectAll} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {waitForDefaultExchangePublisher} from '../../helpers/live/statistics.js'
@@ -313,13 +313,9 @@ describe.concurrent('after a rate limiter has held it up,', () => {
     }) => {
       await declare('orders', '--type', 'quorum')
       const args = [...apply({queues: [{name: 'orders', type: 'classic'}]}), '--replace']
-      const {exitCode, stderr} = await runWithPause(
-        vhost,
-        args,
-        /^DELETE \/api\/queues\/[^/]+\/orders$/,
-        ids.length,
-        retryAfter,
-      )
+      const publish = () => fillQueueByExchange(broker, vhost, 'orders', ids.length)
+      const deletion = /^DELETE \/api\/queues\/[^/]+\/orders$/
+      const {exitCode, stderr} = await runWithWait(['-p', vhost, ...args], deletion, publish, reject(retryAfter))
       expect(exitCode, stderr).toBe(0)
       const received = await drainQueue(broker, vhost, 'orders')
       // Until the count has refreshed, only a peek finds them. On 3.13 it sends the first to the tail.

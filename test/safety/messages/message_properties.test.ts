@@ -7,7 +7,13 @@ import {callApi} from '../../helpers/broker/api.js'
 import * as amqp10 from '../../helpers/live/amqp10_client.js'
 import {runUntil} from '../../helpers/live/interruptions.js'
 import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue, publishBinaryId, rejectAll} from '../../helpers/live/queue_messages.js'
+import {
+  drainQueue,
+  fillQueue,
+  fillQueueByExchange,
+  publishBinaryId,
+  rejectAll,
+} from '../../helpers/live/queue_messages.js'
 import {sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.js'
@@ -122,9 +128,11 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
     ])('arrive intact with $args', async ({type, args, destination}, {isolatedVhost}) => {
       const {vhost, segment, rmqctl, declare} = isolatedVhost
       await Promise.all([declare('from', '--type', type), declare('to')])
-      await send(vhost, 'from', encodeMessage(dataBody))
+      // A conversion could not block a publisher that uses rmqctl's own user.
+      await sendAndLeave(vhost, 'from', encodeMessage(dataBody))
+      await connect(vhost)
       await waitForClient(segment)
-      await fillQueue(broker, vhost, 'from', numbers.length, {headers: {stringProperty: 'a string'}})
+      await fillQueueByExchange(broker, vhost, 'from', numbers.length, {headers: {stringProperty: 'a string'}})
       const {exitCode, stderr} = await rmqctl(...args)
       expect([exitCode, stderr.includes('AMQP 1.0')], stderr).toEqual([0, false])
       await expectIntact(vhost, destination)
@@ -161,8 +169,8 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
     }) => {
       const {vhost, segment, rmqctl, declare} = isolatedVhost
       await declare('q')
+      await sendAndLeave(vhost, 'q', messageWithUuid)
       const socket = await connect(vhost)
-      await amqp10.sendAmqp10(socket, '/queues/q', messageWithUuid)
       await waitForClient(segment)
       await runUntil(
         broker,
@@ -181,7 +189,7 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
   it.skipIf(hasLocalShovels)('are neither moved nor converted before 4.2.1', async ({isolatedVhost}) => {
     const {vhost, segment, rmqctl, declare} = isolatedVhost
     await Promise.all([declare('from'), declare('to')])
-    await fillQueue(broker, vhost, 'from', 1)
+    await fillQueueByExchange(broker, vhost, 'from', 1)
     expect(await rmqctl('convert_queues', '--dry-run', 'from')).toMatchObject({exitCode: 0})
     expect(await rmqctl('move_messages', 'from', 'to')).toMatchObject({exitCode: 0})
     await send(vhost, 'from', encodeMessage(dataBody))

@@ -103,15 +103,13 @@ describe.concurrent('move_messages', () => {
     ])
   })
 
+  const expiry =
+    "'small' has no consumer and deletes messages after 2 seconds. Start its consumers first, or give it a dead-letter queue that keeps them"
   for (const [reason, settings, limits] of [
     ["'small' keeps at most 10 messages and would drop 20 of 30", ['x-max-length=10'], undefined],
     ["'small' keeps at most 20 B of messages and would drop the rest", ['x-max-length-bytes=20'], undefined],
-    ["'small' has no consumer and deletes messages after 2 seconds", ['x-message-ttl=2000'], undefined],
-    [
-      "'small' has no consumer and deletes messages after 2 seconds",
-      ['x-message-ttl=2000', 'x-dead-letter-exchange=nowhere'],
-      undefined,
-    ],
+    [expiry, ['x-message-ttl=2000'], undefined],
+    [expiry, ['x-message-ttl=2000', 'x-dead-letter-exchange=nowhere'], undefined],
     [
       "'small' keeps at most 10 messages and would drop 20 of 30",
       ['x-max-length=10', 'x-dead-letter-exchange=unbound'],
