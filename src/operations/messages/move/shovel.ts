@@ -1,4 +1,3 @@
-import * as session from '../../../client/api/session/index.js'
 import * as shovels from '../../../client/api/shovels.js'
 import {clusterSupports} from '../../../client/api/versions.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
@@ -6,12 +5,11 @@ import {cachePerClient} from '../../../client/http/cache.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {HttpError, ignoreError, isTransient, LoginRefused, ToolError, UnknownOutcome} from '../../../lib/errors.js'
-import {omitFields} from '../../../lib/json.js'
 import {isDefined, poll} from '../../../lib/poll.js'
-import {findLocalShovelObstacle, hasAmqp10Clients} from '../../state/amqp10.js'
-import {fetchDepth, fetchMovableCount, type QueueDepth, type ResourceRef} from '../../state/counts.js'
+import {fetchDepth, type QueueDepth, type ResourceRef} from '../../state/counts.js'
 import {MoveInProgressError} from './errors.js'
-import type {ShovelOutcome, TemporaryRoute} from './route.js'
+import type {ShovelOutcome} from './route.js'
+import {type ChunkDefinition, planShovel, toShovelDefinition} from './shovel_definition.js'
 
 /** Thrown after deleting a shovel that removed no ready message. It may still have published copies of some. */
 export class IdleShovelError extends ToolError {}
@@ -19,15 +17,7 @@ export class IdleShovelError extends ToolError {}
 /** An `IdleShovelError` for a shovel whose state the API has not shown, so that it may never have started. */
 class UnlistedShovelError extends IdleShovelError {}
 
-export interface ChunkOptions {
-  source: ResourceRef
-  route: Pick<TemporaryRoute, 'vhost' | 'exchange'>
-  /** Replaces the routing keys of the messages. */
-  routingKey?: string | undefined
-  /** The number of messages to move, or `'queue-length'` for all that are in the source when the shovel starts. */
-  size: number | 'queue-length'
-  /** The message counts of the source before the shovel starts. */
-  initialDepth: QueueDepth
+export interface ChunkOptions extends ChunkDefinition {
   /**
    * The name of the shovel, which must differ from those of running shovels. Use the same name for successive chunks: a
    * self-deleting shovel leaves an Erlang supervisor behind until its name is reused, and leftover supervisors slow down the
@@ -40,19 +30,12 @@ export interface ChunkOptions {
   signal?: AbortSignal | undefined
   /** Whether `signal` deletes the shovel, which can leave the messages in flight in both queues. */
   isCancellable?: boolean
-  /** Set if the virtual host of the source had AMQP 1.0 clients, which may have been disconnected since. */
-  hadAmqp10Clients?: boolean | undefined
 }
 
 /** Most shovels end within 100 ms. The delay grows so that polling a long-running one does not slow the broker. */
 const pollDelayMs = (pollCount: number): number => Math.min(50 * 1.25 ** pollCount, countIntervalMs)
 /** The interval at which the source is counted while a shovel runs. */
 const countIntervalMs = 500
-/**
- * If more than 32 acknowledgements await a quorum queue's disk write when the shovel ends, the excess is discarded, and
- * those messages would be moved twice (seen on 4.3.6).
- */
-const maxPrefetchCount = ({type}: Pick<QueueDepth, 'type'>): number => (type === 'quorum' ? 30 : 1000)
 /** The wait is short for an empty classic queue, because only classic queues report their counts without delay. */
 const idleTimeoutMs = ({type, messages}: QueueDepth): number => (type === 'classic' && messages === 0 ? 1000 : 10_000)
 /** After a broker crash, a shovel may hang indefinitely. */
@@ -268,47 +251,6 @@ export async function waitForEarlierShovel(client: HttpClient, name: string, sou
 
 const showsConsumption = (before: QueueDepth, after: QueueDepth): boolean =>
   after.messages < before.messages || after.messages_unacknowledged !== before.messages_unacknowledged
-
-/**
- * Only the protocol `local` leaves AMQP 1.0 messages intact. It does not serve other moves, because it always prefetches 1,000
- * messages, needs an internal user, and duplicates messages across nodes at least as often (seen on 4.2.5).
- */
-async function planShovel(client: HttpClient, chunk: ChunkOptions): Promise<shovels.ShovelDefinition> {
-  const {source, route, size} = chunk
-  const definition = toShovelDefinition(chunk)
-  const needsLocal = chunk.hadAmqp10Clients || (await hasAmqp10Clients(client, source.vhost))
-  if (!needsLocal || (await findLocalShovelObstacle(client))) return definition
-  const {name: username} = await session.whoami(client)
-  return {
-    ...omitFields(definition, ['src-prefetch-count']),
-    'src-protocol': 'local',
-    'src-uri': shovels.toLocalUri(source.vhost, username),
-    // For this protocol, the length of a queue includes unacknowledged messages, and that of a quorum queue is stale.
-    'src-delete-after': size === 'queue-length' ? await fetchMovableCount(client, source) : size,
-    'dest-protocol': 'local',
-    'dest-uri': shovels.toLocalUri(route.vhost, username),
-  }
-}
-
-const toShovelDefinition = ({
-  source,
-  route,
-  routingKey,
-  size,
-  initialDepth,
-}: ChunkOptions): shovels.ShovelDefinition => ({
-  'src-protocol': 'amqp091',
-  'src-uri': shovels.toLocalUri(source.vhost),
-  'src-queue': source.name,
-  'src-delete-after': size,
-  'src-prefetch-count':
-    size === 'queue-length' ? maxPrefetchCount(initialDepth) : Math.min(size, maxPrefetchCount(initialDepth)),
-  'dest-protocol': 'amqp091',
-  'dest-uri': shovels.toLocalUri(route.vhost),
-  'dest-exchange': route.exchange,
-  ...(routingKey !== undefined && {'dest-exchange-key': routingKey}),
-  'ack-mode': 'on-confirm',
-})
 
 /**
  * The source is counted first, because a booting broker loads shovels before queues: once the queue is found, a missing
