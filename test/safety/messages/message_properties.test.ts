@@ -114,34 +114,33 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
   const expectIntact = async (vhost: string, queue: string) =>
     expect(listFound(await receive(vhost, queue), fields)).toEqual(Object.keys(fields))
 
-  describe.runIf(hasLocalShovels)('from 4.2.1 on', () => {
-    const numbers = Array.from({length: 1200}, (_, index) => `${index}`)
+  const numbers = Array.from({length: 1200}, (_, index) => `${index}`)
 
-    it.for([
-      {type: 'quorum', args: ['move_messages', 'from', 'to'], destination: 'to'},
-      {
-        type: 'classic',
-        args: ['move_messages', 'from', 'to', '--header', 'stringProperty=a string'],
-        destination: 'to',
-      },
-      {type: 'classic', args: ['convert_queues', '--yes', '--ignore-clients', 'from'], destination: 'from'},
-    ])('arrive intact with $args', async ({type, args, destination}, {isolatedVhost}) => {
-      const {vhost, segment, rmqctl, declare} = isolatedVhost
-      await Promise.all([declare('from', '--type', type), declare('to')])
-      // A conversion could not block a publisher that uses rmqctl's own user.
-      await sendAndLeave(vhost, 'from', encodeMessage(dataBody))
-      await connect(vhost)
-      await waitForClient(segment)
-      await fillQueueByExchange(broker, vhost, 'from', numbers.length, {headers: {stringProperty: 'a string'}})
-      const {exitCode, stderr} = await rmqctl(...args)
-      expect([exitCode, stderr.includes('AMQP 1.0')], stderr).toEqual([0, false])
-      await expectIntact(vhost, destination)
-      expect(await drainQueue(broker, vhost, destination)).toEqual(numbers)
-    })
+  it.runIf(hasLocalShovels).for([
+    {type: 'quorum', args: ['move_messages', 'from', 'to'], destination: 'to'},
+    {
+      type: 'classic',
+      args: ['move_messages', 'from', 'to', '--header', 'stringProperty=a string'],
+      destination: 'to',
+    },
+    {type: 'classic', args: ['convert_queues', '--yes', '--ignore-clients', 'from'], destination: 'from'},
+  ])('arrive intact with $args', async ({type, args, destination}, {isolatedVhost}) => {
+    const {vhost, segment, rmqctl, declare} = isolatedVhost
+    await Promise.all([declare('from', '--type', type), declare('to')])
+    // A conversion could not block a publisher that uses rmqctl's own user.
+    await sendAndLeave(vhost, 'from', encodeMessage(dataBody))
+    await connect(vhost)
+    await waitForClient(segment)
+    await fillQueueByExchange(broker, vhost, 'from', numbers.length, {headers: {stringProperty: 'a string'}})
+    const {exitCode, stderr} = await rmqctl(...args)
+    expect([exitCode, stderr.includes('AMQP 1.0')], stderr).toEqual([0, false])
+    await expectIntact(vhost, destination)
+    expect(await drainQueue(broker, vhost, destination)).toEqual(numbers)
+  })
 
-    it('arrive intact with requeue_messages by a policymaker, where guest has no permissions', async ({
-      isolatedVhost,
-    }) => {
+  it.runIf(hasLocalShovels)(
+    'arrive intact with requeue_messages by a policymaker, where guest has no permissions',
+    async ({isolatedVhost}) => {
       const {vhost, segment, declare} = isolatedVhost
       const deadLettering = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead'}
       await sendRequest(broker, 'PUT', `/queues/${segment}/work`, {durable: true, arguments: deadLettering})
@@ -162,11 +161,12 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
       expect(exitCode, stderr).toBe(0)
       await sendRequest(broker, 'PUT', `/permissions/${segment}/guest`, all)
       await expectIntact(vhost, 'work')
-    })
+    },
+  )
 
-    it('arrive intact, even with a UUID, if a conversion is resumed after their client has gone', async ({
-      isolatedVhost,
-    }) => {
+  it.runIf(hasLocalShovels)(
+    'arrive intact, even with a UUID, if a conversion is resumed after their client has gone',
+    async ({isolatedVhost}) => {
       const {vhost, segment, rmqctl, declare} = isolatedVhost
       await declare('q')
       await sendAndLeave(vhost, 'q', messageWithUuid)
@@ -183,8 +183,8 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
       const {exitCode, stderr} = await rmqctl('convert_queues', '--yes', 'q')
       expect(exitCode, stderr).toBe(0)
       expect((await receive(vhost, 'q')).includes(uuid)).toBe(true)
-    })
-  })
+    },
+  )
 
   it.skipIf(hasLocalShovels)('are neither moved nor converted before 4.2.1', async ({isolatedVhost}) => {
     const {vhost, segment, rmqctl, declare} = isolatedVhost
@@ -198,8 +198,10 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
       ['move_messages', 'from', 'to'],
       ['requeue_messages', 'from'],
       ['convert_queues', '--yes', '--ignore-clients', 'from'],
-    ])
-      expect(await rmqctl(...args)).toMatchObject({exitCode: 2, stderr: expect.stringContaining('AMQP 1.0 clients')})
+    ]) {
+      const {exitCode, stdout, stderr} = await rmqctl(...args)
+      expect([exitCode, stdout + stderr]).toEqual([2, expect.stringContaining('would lose subject')])
+    }
     await expectIntact(vhost, 'from')
   })
 
