@@ -356,9 +356,10 @@ describe('apply --replace', {timeout: 600_000}, () => {
       JSON.stringify({rmqctl: {vhost}, queues: [{name: 'jobs', arguments: {'x-max-length': 99_999}}]}),
     )
     const refused = await runRmqctlInNewProcess(broker, ['apply', '--replace', file], asRmqctl)
-    expect([refused.exitCode, refused.stderr]).toEqual([
+    // Advice follows once the statistics have the worker's publishes.
+    expect([refused.exitCode, refused.stderr.split('\n')[0]]).toEqual([
       2,
-      'Error: nothing was changed: the plan needs --disconnect.\n',
+      'Error: nothing was changed: the plan needs --disconnect.',
     ])
     const done = await runRmqctlInNewProcess(broker, ['apply', '--replace', '--disconnect', file], asRmqctl)
     expect([done.exitCode, done.stderr]).toEqual([0, onlyExchangeNote])
