@@ -357,9 +357,11 @@ describe('apply --replace', {timeout: 600_000}, () => {
     )
     const refused = await runRmqctlInNewProcess(broker, ['apply', '--replace', file], asRmqctl)
     // Advice follows once the statistics have the worker's publishes.
-    expect([refused.exitCode, refused.stderr.split('\n')[0]]).toEqual([
+    expect([refused.exitCode, refused.stderr]).toEqual([
       2,
-      'Error: nothing was changed: the plan needs --disconnect.',
+      expect.stringMatching(
+        /^Error: nothing was changed: the plan needs --disconnect\.\n(The default exchange .*\n)?$/,
+      ),
     ])
     const done = await runRmqctlInNewProcess(broker, ['apply', '--replace', '--disconnect', file], asRmqctl)
     expect([done.exitCode, done.stderr]).toEqual([0, onlyExchangeNote])
