@@ -204,7 +204,8 @@ describe('requeue_messages', () => {
       exitCode: 69,
       stderr: expect.stringContaining("queue 'orders' in vhost '/' is down"),
     })
-    expect(broker.writes).toEqual(['POST /queues/failed/get'])
+    const [claim = ''] = broker.writes
+    expect(broker.writes).toEqual([claim, 'POST /queues/failed/get', claim.replace('PUT', 'DELETE')])
   })
 
   it('exits with 77 and removes its queues and exchanges if the broker refuses a binding', async () => {

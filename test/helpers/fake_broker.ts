@@ -77,6 +77,12 @@ export class FakeBroker {
     return this.requests.filter((request) => !request.startsWith('GET '))
   }
 
+  /** The `writes` without the sample of a move: its peeks, and the claim that it sets before and deletes after them. */
+  get writesBesidesSample(): string[] {
+    const sample = /^PUT (\/exchanges\/rmqctl-move-\S+)\n(POST .+\/get\n)+DELETE \1$/m
+    return this.writes.join('\n').replace(sample, '').split('\n').filter(Boolean)
+  }
+
   /** The names of the temporary objects that rmqctl has created and not deleted. */
   get leftovers(): string[] {
     const collections = [this.queues, this.exchanges, this.policies, this.globalParameters, this.shovels, this.users]

@@ -17,7 +17,7 @@ function createVhostFixture(vhost: string) {
       if (exitCode !== 0) throw new Error(`declare_queue ${name}: ${exitCode} ${stderr}`)
     },
     shovels: () => sendRequest(broker, 'GET', `/parameters/shovel/${segment}`),
-    async namesOf(kind: 'queues' | 'exchanges'): Promise<string[]> {
+    async namesOf(kind: 'queues' | 'exchanges' | 'policies'): Promise<string[]> {
       const resources: {name: string}[] = await sendRequest(
         broker,
         'GET',

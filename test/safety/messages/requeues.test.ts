@@ -1,12 +1,13 @@
+import {EventEmitter, once} from 'node:events'
 import {describe, expect} from 'vitest'
 
 import {callApi} from '../../helpers/broker/api.js'
-import {InterceptingProxy, passThrough} from '../../helpers/intercepting_proxy.js'
+import {delayResponse, InterceptingProxy, passThrough} from '../../helpers/intercepting_proxy.js'
 import {it} from '../../helpers/live/isolated_vhost.js'
 import {drainQueue, fillQueue, rejectAll, whileUnacknowledged} from '../../helpers/live/queue_messages.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {waitForMessages} from '../../helpers/live/statistics.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {asRmqctl, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
 
 const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}`)
 
@@ -43,6 +44,59 @@ describe.concurrent('requeue_messages', () => {
         `200 messages requeued to 'jobs'\n${rest}`,
       ])
       expect(await drainQueue(broker, vhost, 'jobs')).toEqual(numbers(200))
+    })
+
+  for (const type of ['classic', 'quorum'])
+    it(`keeps the order if another requeue wants to peek at the same time at a ${type} queue`, async ({
+      isolatedVhost,
+      onTestFinished,
+    }) => {
+      const {vhost, declare} = isolatedVhost
+      await declare('dead', '--type', type)
+      await declare('jobs', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
+      await fillQueue(broker, vhost, 'jobs', 200)
+      await rejectAll(broker, vhost, 'jobs', 200)
+      await waitForMessages(broker, vhost, 'dead', 200)
+      const proxy = new InterceptingProxy(broker.url)
+      onTestFinished(proxy.close)
+      const peeks = new EventEmitter()
+      let overlaps = 0
+      const url = await proxy.http(async (request, response) => {
+        // A peek waits for another one, so that both reach the broker together.
+        if (request.url?.endsWith('/dead/get')) {
+          if (peeks.emit('peek')) overlaps++
+          else await once(peeks, 'peek', {signal: AbortSignal.timeout(2000)}).catch(() => {})
+        }
+        await passThrough(request, response, proxy)
+      })
+      const requeue = () => runRmqctl({...broker, url}, ['-q', '-p', vhost, 'requeue_messages', 'dead'], asRmqctl)
+      expect(await Promise.all([requeue(), requeue()])).toMatchObject([{exitCode: 0}, {exitCode: 0}])
+      expect(await drainQueue(broker, vhost, 'jobs')).toEqual(numbers(200))
+      expect(overlaps).toBe(0)
+    })
+
+  for (const type of ['classic', 'quorum'])
+    it(`leaves nothing behind after Ctrl-C during its peek at a ${type} queue`, async ({
+      isolatedVhost,
+      onTestFinished,
+    }) => {
+      const {vhost, declare, namesOf} = isolatedVhost
+      await declare('dead', '--type', type)
+      await declare('jobs', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
+      await fillQueue(broker, vhost, 'jobs', 50)
+      await rejectAll(broker, vhost, 'jobs', 50)
+      await waitForMessages(broker, vhost, 'dead', 50)
+      const proxy = new InterceptingProxy(broker.url)
+      onTestFinished(proxy.close)
+      const url = await proxy.http((...args) => {
+        if (!args[0].url?.endsWith('/dead/get')) return passThrough(...args)
+        child.kill('SIGINT')
+        return delayResponse(500)(...args)
+      })
+      const child = spawnRmqctl({...broker, url}, ['-p', vhost, 'requeue_messages', 'dead'], asRmqctl)
+      expect(await once(child, 'close')).toEqual([null, 'SIGINT'])
+      expect([await namesOf('exchanges'), await namesOf('policies')].flat().join()).not.toContain('rmqctl-')
+      expect(await drainQueue(broker, vhost, 'dead')).toEqual(numbers(50))
     })
 
   for (const type of ['classic', 'quorum'])

@@ -14,8 +14,8 @@ import {poll} from '../../../lib/poll.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {removeOrphanedQueue} from '../../state/orphaned_queue.js'
 import {isStagingQueue, movePrefix, toMoveNamePattern} from '../../temporary.js'
-import {CompetingMoveError, MoveInProgressError, withRouteCleanup} from './errors.js'
-import {TemporaryRoute} from './route.js'
+import {CompetingMoveError, MoveInProgressError} from './errors.js'
+import {withClaim} from './route.js'
 import {waitForEarlierShovel} from './shovel.js'
 import {createStagingError, rollBackStaging, type Staging, selectExisting, toStagingPrefix} from './staging_queues.js'
 
@@ -164,12 +164,10 @@ async function removeLeftovers(client: HttpClient, source: ResourceRef, moveName
     await ignoreNotFound(queues.remove(client, vhost, name, []))
   if (stagingQueues.length === 0) return undefined
 
-  // The exchange of this route routes nothing. It keeps other moves from returning the same messages.
-  const claim = new TemporaryRoute(client, source, vhost)
-  await claim.open(() => claim.addExchange('fanout'))
   const staged = stagingQueues.map(({name, type}) => ({vhost, name, type}))
-  const staging = {source, name: moveName, shovelName: claim.name, queues: staged}
-  return withRouteCleanup(claim, () => returnStaged(client, staging, stagingPolicy ? 'create' : 'delete'))
+  return withClaim(client, source, (shovelName) =>
+    returnStaged(client, {source, name: moveName, shovelName, queues: staged}, stagingPolicy ? 'create' : 'delete'),
+  )
 }
 
 /**

@@ -4,8 +4,9 @@ import {DryRunEnd} from '../../../client/http/guards.js'
 import {HttpError, TooLarge, ToolError} from '../../../lib/errors.js'
 import type {Context} from '../../../output/context.js'
 import {OrderedPeek} from '../ordered_peek.js'
-import {awaitingRequeues, planPeek, withPeeks} from '../peek.js'
+import {awaitingRequeues, type Peek, planPeek, withPeeks} from '../peek.js'
 import {dataLossError} from './errors.js'
+import {withClaim} from './route.js'
 import type {MoveSource} from './source.js'
 
 /** The first messages of a move, with truncated payloads. */
@@ -30,7 +31,8 @@ const distinctiveBytes = 1024
 
 /**
  * Returns a function that gives the sample for a move of `total` messages: `POST /api/queues/{vhost}/{name}/get`. Only its
- * first call peeks, because each peek at a quorum queue counts as a delivery. Call it before the move begins.
+ * first call peeks, because each peek at a quorum queue counts as a delivery. Call it before the move opens its route.
+ * It throws CompetingMoveError if another move is running.
  */
 export function createSampler(client: HttpClient, context: Context, source: MoveSource) {
   let peeking: Promise<Omit<Sample, 'isComplete'>> | undefined
@@ -48,12 +50,12 @@ export function refuseUnread(client: HttpClient, {isDryRun}: Sample, reason: str
 }
 
 async function peek(client: HttpClient, context: Context, source: MoveSource, total: number) {
-  // A peek deletes the policy that it sets. Its own client keeps these writes out of the changes of the command.
+  // A peek deletes the objects that it creates. Its own client keeps these writes out of the changes of the command.
   const peekClient = client.withTimeout(Math.min(client.remainingMs, maxPeekDurationMs) / 1000)
   try {
     const peeked = await (source.type === 'quorum'
       ? peekAtQuorumQueue(peekClient, context, source)
-      : peekAtClassicQueue(peekClient, source, Math.min(total, maxSampleSize(source))))
+      : peekAtClassicQueue(peekClient, context, source, Math.min(total, maxSampleSize(source))))
     return {messages: peeked, isDryRun: false}
   } catch (error) {
     const isRefused = error instanceof ToolError && HttpError.is(error.cause, 400)
@@ -64,16 +66,25 @@ async function peek(client: HttpClient, context: Context, source: MoveSource, to
   }
 }
 
-const peekAtClassicQueue = (client: HttpClient, source: MoveSource, count: number) =>
-  awaitingRequeues(client, source, () => messages.get(client, source, {count, ackMode: 'keep', truncate: 0}))
+/** Beside the peek or the shovel of another move, a peek would miss the first messages, and both would change the order. */
+function peekAlone<T>(client: HttpClient, {shutdown}: Context, source: MoveSource, work: () => Promise<T>): Promise<T> {
+  const peeking = withClaim(client, source, work)
+  return peeking.finally(shutdown.addHook(async () => void (await peeking)))
+}
+
+function peekAtClassicQueue(client: HttpClient, context: Context, source: MoveSource, count: number) {
+  const fetch = () => messages.get(client, source, {count, ackMode: 'keep', truncate: 0})
+  return peekAlone(client, context, source, () => awaitingRequeues(client, source, fetch))
+}
 
 async function peekAtQuorumQueue(client: HttpClient, context: Context, source: MoveSource) {
   if (source.risk || source.retryDelay) return []
   const plan = await planPeek(client, source, 0, true)
   if (plan.reorders === 'all') return []
-  return withPeeks(client, context, plan, (run) => {
+  const peekInOrder = (run: Peek) => {
     const fetch = (count: number) =>
       run(() => messages.get(client, source, {count, ackMode: 'keep', truncate: distinctiveBytes}))
     return new OrderedPeek({plan, fetch}).run(plan.orderedCount)
-  })
+  }
+  return peekAlone(client, context, source, () => withPeeks(client, context, plan, peekInOrder))
 }

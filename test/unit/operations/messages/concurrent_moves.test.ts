@@ -69,13 +69,55 @@ describe.each([
   })
 
   it('reports the exact number if another move has ended since it counted', async () => {
-    broker.once(firstWrite, () => void broker.addQueue('failed', deadLetters(1)))
+    broker.on(firstWrite, () => {
+      const isSampleNext = command.startsWith('requeue') && !broker.writes.includes('POST /queues/failed/get')
+      if (!isSampleNext && broker.startedShovels.length === 0) broker.addQueue('failed', deadLetters(1))
+    })
     expect(await move()).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^1 message /)})
   })
 
   it('does not give way to a move out of another queue', async () => {
     broker.on(firstWrite, () => void startOtherMove('jobs'))
     expect(await move()).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^3 messages /)})
+  })
+})
+
+describe.each(['classic', 'quorum'])('the sample of a %s queue', (type) => {
+  const peek = /^POST \/queues\/failed\/get/
+  const listClaims = () => [...broker.exchanges.keys()].filter((name) => name.startsWith('rmqctl-move-'))
+  beforeEach(() => void broker.addQueue('failed', deadLetters(3), {'x-queue-type': type}))
+
+  it('is taken only after a move that has started since the count', async () => {
+    let other = ''
+    broker.once(shovelListing, () => {
+      broker.once(/^GET \/queues\/failed/, () => {
+        other = startOtherMove()
+        broker.once(shovelListing, () => void broker.exchanges.delete(other))
+      })
+    })
+    const claims: string[] = []
+    broker.on(peek, () => void claims.push(...listClaims()))
+    expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
+    expect(claims).toEqual([expect.not.stringMatching(other)])
+    expect(broker.leftovers).toEqual([])
+  })
+
+  it('is taken again if another move has started after it', async () => {
+    broker.once(/^DELETE \/exchanges/, () => {
+      const other = startOtherMove()
+      broker.once(shovelListing, () => {
+        broker.exchanges.delete(other)
+        broker.addQueue('failed', deadLetters(1), {'x-queue-type': type})
+      })
+    })
+    expect((await run('-q', 'requeue_messages', 'failed')).stdout).toMatch(/^1 message requeued/)
+    expect([broker.writes.filter((request) => peek.test(request)).length, broker.leftovers]).toEqual([2, []])
+  })
+
+  it('leaves no claim if it fails', async () => {
+    broker.on(peek, () => [401, {error: 'not_authorised', reason: 'Access refused.'}])
+    expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 77})
+    expect(broker.leftovers).toEqual([])
   })
 })
 

@@ -65,7 +65,7 @@ describe.each(Object.entries(operations))('%s', (_, operate) => {
   it('changes nothing if other exchanges have both names', async () => {
     for (const name of listLastingNames('jobs')) addLasting(name, 'spy')
     expect(await operate()).toMatchObject({exitCode: 65, stderr: expect.stringContaining(fallback)})
-    expect(broker.writes.filter((request) => !request.endsWith('/get'))).toEqual([])
+    expect(broker.writesBesidesSample).toEqual([])
   })
 
   it('warns before the change of exactly the consumers that could not republish', async () => {

@@ -88,7 +88,7 @@ describe('a staging queue', () => {
   ])('counts towards a max-queues of %i before any change', async (limit, exitCode) => {
     broker.on(/^GET \/vhost-limits/, () => [200, [{vhost: '/', value: {'max-queues': limit}}]])
     expect(await requeue()).toMatchObject({exitCode})
-    expect(broker.writes.some((request) => !request.endsWith('/get'))).toBe(exitCode === 0)
+    expect(broker.writesBesidesSample.length > 0).toBe(exitCode === 0)
   })
 })
 
@@ -146,7 +146,9 @@ describe('staged messages', () => {
   })
 
   it('are not deleted if they appear after the last count', async () => {
-    broker.once(/^DELETE \/exchanges/, (_, [name]) => void broker.addQueue(`${name}-staging-0`, [{payload: 'late'}]))
+    broker.once(/^PUT \/parameters/, () => {
+      broker.once(/^DELETE \/exchanges/, (_, [name]) => void broker.addQueue(`${name}-staging-0`, [{payload: 'late'}]))
+    })
     expect(await requeue()).toMatchObject({exitCode: 3})
     expect(listStaged()).toEqual(['late'])
   })
