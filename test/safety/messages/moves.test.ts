@@ -27,6 +27,15 @@ describe.concurrent('move_messages', () => {
       expect((await rmqctl('move_messages', from, to)).stdout).toBe('0 messages moved\n')
     })
 
+  it('keeps the order of a quorum source if the last chunk is small', async ({isolatedVhost}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    await Promise.all([declare('from', '--type', 'quorum'), declare('to')])
+    await fillQueue(broker, vhost, 'from', 1100)
+    expect(await rmqctl('move_messages', '--count', '1005', 'from', 'to')).toMatchObject({exitCode: 0})
+    expect(await drainQueue(broker, vhost, 'to')).toEqual(numbers(1005))
+    expect(await drainQueue(broker, vhost, 'from')).toEqual(numbers(1100).slice(1005))
+  })
+
   it('keeps properties, headers and bytes, also of a message published by another user', async ({isolatedVhost}) => {
     const {rmqctl, declare} = isolatedVhost
     await Promise.all([declare('whole'), declare('whole to')])

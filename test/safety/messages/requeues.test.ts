@@ -5,6 +5,7 @@ import {callApi} from '../../helpers/broker/api.js'
 import {delayResponse, InterceptingProxy, passThrough} from '../../helpers/intercepting_proxy.js'
 import {it} from '../../helpers/live/isolated_vhost.js'
 import {drainQueue, fillQueue, rejectAll, whileUnacknowledged} from '../../helpers/live/queue_messages.js'
+import {sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {waitForMessages} from '../../helpers/live/statistics.js'
 import {asRmqctl, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
@@ -70,7 +71,8 @@ describe.concurrent('requeue_messages', () => {
         await passThrough(request, response, proxy)
       })
       const requeue = () => runRmqctl({...broker, url}, ['-q', '-p', vhost, 'requeue_messages', 'dead'], asRmqctl)
-      expect(await Promise.all([requeue(), requeue()])).toMatchObject([{exitCode: 0}, {exitCode: 0}])
+      const outcomes = await Promise.all([requeue(), requeue()])
+      expect(outcomes.filter(({exitCode}) => exitCode !== 0).map(({stderr}) => stderr)).toEqual([])
       expect(await drainQueue(broker, vhost, 'jobs')).toEqual(numbers(200))
       expect(overlaps).toBe(0)
     })
@@ -98,6 +100,36 @@ describe.concurrent('requeue_messages', () => {
       expect([await namesOf('exchanges'), await namesOf('policies')].flat().join()).not.toContain('rmqctl-')
       expect(await drainQueue(broker, vhost, 'dead')).toEqual(numbers(50))
     })
+
+  for (const looked of [0, 9])
+    it(`keeps the order of a quorum queue if --count takes a few, after a look at ${looked}`, async ({
+      isolatedVhost,
+    }) => {
+      const {vhost, rmqctl, declare} = isolatedVhost
+      await declare('dead', '--type', 'quorum')
+      await declare('jobs', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
+      await fillQueue(broker, vhost, 'jobs', 50)
+      await rejectAll(broker, vhost, 'jobs', 50)
+      await waitForMessages(broker, vhost, 'dead', 50)
+      if (looked > 0) expect(await rmqctl('get_messages', '--count', `${looked}`, 'dead')).toMatchObject({exitCode: 0})
+      for (const count of ['1', '8', '2'])
+        expect(await rmqctl('requeue_messages', '--count', count, 'dead')).toMatchObject({exitCode: 0})
+      const [jobs, dead] = [await drainQueue(broker, vhost, 'jobs'), await drainQueue(broker, vhost, 'dead')]
+      expect([jobs, dead]).toEqual([numbers(11), numbers(50).slice(11)])
+    })
+
+  it('uses up no attempts of the messages far behind its --count', async ({isolatedVhost}) => {
+    const {vhost, segment, rmqctl, declare} = isolatedVhost
+    await declare('dead', '--type', 'quorum')
+    await declare('jobs', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
+    await fillQueue(broker, vhost, 'jobs', 9)
+    await rejectAll(broker, vhost, 'jobs', 9)
+    await waitForMessages(broker, vhost, 'dead', 9)
+    expect(await rmqctl('requeue_messages', '--count', '1', 'dead')).toMatchObject({exitCode: 0})
+    const get = {count: 9, ackmode: 'ack_requeue_false', encoding: 'auto'}
+    const rest: {redelivered: boolean}[] = await sendRequest(broker, 'POST', `/queues/${segment}/dead/get`, get)
+    expect(rest.slice(1).map(({redelivered}) => redelivered)).toEqual(Array(7).fill(false))
+  })
 
   for (const type of ['classic', 'quorum'])
     it(`finds the origins of the messages in a ${type} queue among many that dead-letter to it`, async ({

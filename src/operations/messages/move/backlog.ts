@@ -3,7 +3,7 @@ import {clock} from '../../../lib/clock.js'
 import type {Context} from '../../../output/context.js'
 import {fetchDepth, fetchFreshDepth, type QueueDepth} from '../../state/counts.js'
 import {describeDelayed} from '../../state/delayed_messages.js'
-import {createSampler, type Sample} from './sample.js'
+import {type Sample, Sampler} from './sample.js'
 import type {MoveSource} from './source.js'
 
 /** What is known of the messages in a source before a move. */
@@ -16,6 +16,7 @@ export interface Backlog extends QueueDepth {
   delayed?: string
   /** Peeks at the first of the wanted messages, unless an earlier call has. */
   fetchSample: () => Promise<Sample>
+  sampler: Pick<Sampler, 'minPrefetchCount'>
 }
 
 /**
@@ -35,17 +36,18 @@ export async function countBacklog(
   wanted: number,
 ): Promise<Backlog> {
   const since = clock.now()
-  const sample = createSampler(client, context, source)
+  const sampler = new Sampler(client, context, source, wanted)
   const toBacklog = (depth: QueueDepth): Backlog => ({
     ...depth,
     since,
-    fetchSample: () => sample(Math.min(depth.messages_ready, wanted)),
+    sampler,
+    fetchSample: () => sampler.fetch(Math.min(depth.messages_ready, wanted)),
   })
   if (source.temporaryPolicy) {
     const last = await fetchDepth(client, source)
     if (last.messages_ready >= wanted) return {...toBacklog(last), isStale: true}
     const isSingle = last.messages === 1 && last.messages_ready === 1
-    if (isSingle && (await sample(1)).messages[0]?.message_count === 0) return toBacklog(last)
+    if (isSingle && (await sampler.fetch(1)).messages[0]?.message_count === 0) return toBacklog(last)
   }
   const activity = {kind: 'work', describe: () => `Counting the messages in '${source.name}'`} as const
   const depth = await context.io.withProgress(activity, () => fetchFreshDepth(client, source))

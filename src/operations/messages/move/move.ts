@@ -121,6 +121,8 @@ class Move {
   #progressCount = 0
   /** The number of further messages that the destination is known to accept. */
   #capacity = 0
+  /** A shovel that prefetches fewer messages than the one before it has requeued would reorder a quorum queue. */
+  #minPrefetchCount: number
 
   constructor(
     readonly client: HttpClient,
@@ -130,6 +132,7 @@ class Move {
   ) {
     this.result = createResult(Math.min(options.total, initial.source.messages))
     this.shovelName = generateMoveName(options.source)
+    this.#minPrefetchCount = options.backlog.sampler.minPrefetchCount
     // The client exists only for this move, so each of its delays may have outdated the checks of the destination.
     this.#guard = repeatAfterDelay(client, () => this.#checkDestination(), Number.NEGATIVE_INFINITY)
   }
@@ -224,7 +227,7 @@ class Move {
     })
     const chunk = {source, route, routingKey, signal, size, shovelName, onProgress, initialDepth, isCancellable}
     const outcome = await route
-      .carry(() => moveChunk(client.withGuard(guard), chunk), signal)
+      .carry(() => moveChunk(client.withGuard(guard), {...chunk, minPrefetchCount: this.#minPrefetchCount}), signal)
       .catch(async (error) => {
         // If the queue was deleted, the original error names only the exchange in front of it.
         if (queue && !(await queues.exists(client, queue.vhost, queue.name)))
@@ -241,6 +244,7 @@ class Move {
     this.result.moved += moved
     this.#progressCount = this.result.moved
     this.#capacity -= size
+    if (this.options.source.type === 'quorum') this.#minPrefetchCount = Math.max(this.#minPrefetchCount, size)
   }
 
   /** A shovel counts rejected messages as moved, although they are back in the source. */

@@ -4,7 +4,7 @@ import {DryRunEnd} from '../../../client/http/guards.js'
 import {HttpError, TooLarge, ToolError} from '../../../lib/errors.js'
 import type {Context} from '../../../output/context.js'
 import {OrderedPeek} from '../ordered_peek.js'
-import {awaitingRequeues, type Peek, planPeek, withPeeks} from '../peek.js'
+import {awaitingRequeues, countRequeues, type Peek, planPeek, withPeeks} from '../peek.js'
 import {dataLossError} from './errors.js'
 import {withClaim} from './route.js'
 import type {MoveSource} from './source.js'
@@ -29,17 +29,82 @@ const maxPeekDurationMs = 60_000
 /** `OrderedPeek` tells messages apart by their content, so it gets the start of each payload. */
 const distinctiveBytes = 1024
 
-/**
- * Returns a function that gives the sample for a move of `total` messages: `POST /api/queues/{vhost}/{name}/get`. Only its
- * first call peeks, because each peek at a quorum queue counts as a delivery. Call it before the move opens its route.
- * It throws CompetingMoveError if another move is running.
- */
-export function createSampler(client: HttpClient, context: Context, source: MoveSource) {
-  let peeking: Promise<Omit<Sample, 'isComplete'>> | undefined
-  return async (total: number): Promise<Sample> => {
-    peeking ??= peek(client, context, source, total)
-    const {messages: peeked, isDryRun} = await peeking
+/** The rotation of an `OrderedPeek` counts as up to two deliveries, and the shovel that follows as one. */
+const deliveriesPerMove = 3
+
+/** Takes the sample of a move: `POST /api/queues/{vhost}/{name}/get`. */
+export class Sampler {
+  /**
+   * How many messages the first shovel must prefetch to keep the order of a quorum queue, which puts those that it gets
+   * back behind the other redelivered ones. It is 0 without a peek, or if one of them would have no attempt left.
+   */
+  minPrefetchCount = 0
+  #peeking: Promise<Omit<Sample, 'isComplete'>> | undefined
+
+  /** @param wanted the number of messages to move; `Infinity` for all */
+  constructor(
+    readonly client: HttpClient,
+    readonly context: Context,
+    readonly source: MoveSource,
+    readonly wanted: number,
+  ) {}
+
+  /**
+   * Returns the sample for a move of `total` messages. Only the first call peeks, because each peek at a quorum queue
+   * counts as a delivery. Call it before the move opens its route.
+   *
+   * @throws CompetingMoveError
+   */
+  async fetch(total: number): Promise<Sample> {
+    this.#peeking ??= this.#peek(total)
+    const {messages: peeked, isDryRun} = await this.#peeking
     return {messages: peeked.slice(0, total), isComplete: peeked.length >= total, isDryRun}
+  }
+
+  async #peek(total: number): Promise<Omit<Sample, 'isComplete'>> {
+    // A peek deletes the objects that it creates. Its own client keeps these writes out of the changes of the command.
+    const client = this.client.withTimeout(Math.min(this.client.remainingMs, maxPeekDurationMs) / 1000)
+    try {
+      const isQuorum = this.source.type === 'quorum'
+      const peeked = await (isQuorum ? this.#peekAtQuorumQueue(client) : this.#peekAtClassicQueue(client, total))
+      return {messages: peeked, isDryRun: false}
+    } catch (error) {
+      const isRefused = error instanceof ToolError && HttpError.is(error.cause, 400)
+      const isUnreadable = error instanceof messages.UnreadableMessages || error instanceof TooLarge
+      if (isRefused || isUnreadable || error instanceof DryRunEnd)
+        return {messages: [], isDryRun: error instanceof DryRunEnd}
+      throw error
+    }
+  }
+
+  /** Beside the peek or the shovel of another move, a peek would miss the first messages, and both would change the order. */
+  #runAlone<T>(client: HttpClient, work: () => Promise<T>): Promise<T> {
+    const running = withClaim(client, this.source, work)
+    return running.finally(this.context.shutdown.addHook(async () => void (await running)))
+  }
+
+  #peekAtClassicQueue(client: HttpClient, total: number): Promise<messages.ReceivedMessage[]> {
+    const {source} = this
+    const count = Math.min(total, maxSampleSize(source))
+    const fetch = () => messages.get(client, source, {count, ackMode: 'keep', truncate: 0})
+    return this.#runAlone(client, () => awaitingRequeues(client, source, fetch))
+  }
+
+  async #peekAtQuorumQueue(client: HttpClient): Promise<messages.ReceivedMessage[]> {
+    const {source} = this
+    if (source.risk || source.retryDelay) return []
+    const plan = await planPeek(client, source, 0, true)
+    if (plan.reorders === 'all') return []
+    const peekInOrder = async (run: Peek) => {
+      const fetch = (count: number) =>
+        run(() => messages.get(client, source, {count, ackMode: 'keep', truncate: distinctiveBytes}))
+      const peek = new OrderedPeek({plan, fetch})
+      const peeked = await peek.run(Math.min(this.wanted, plan.orderedCount))
+      const hasAttempts = peek.head.every((message) => countRequeues(message) + deliveriesPerMove < plan.limit)
+      this.minPrefetchCount = hasAttempts ? peek.head.length : 0
+      return peeked
+    }
+    return this.#runAlone(client, () => withPeeks(client, this.context, plan, peekInOrder))
   }
 }
 
@@ -47,44 +112,4 @@ export function createSampler(client: HttpClient, context: Context, source: Move
 export function refuseUnread(client: HttpClient, {isDryRun}: Sample, reason: string): void {
   if (!isDryRun) throw dataLossError(reason)
   client.warn(`a dry run reads no message, so it cannot rule out that ${reason}.`)
-}
-
-async function peek(client: HttpClient, context: Context, source: MoveSource, total: number) {
-  // A peek deletes the objects that it creates. Its own client keeps these writes out of the changes of the command.
-  const peekClient = client.withTimeout(Math.min(client.remainingMs, maxPeekDurationMs) / 1000)
-  try {
-    const peeked = await (source.type === 'quorum'
-      ? peekAtQuorumQueue(peekClient, context, source)
-      : peekAtClassicQueue(peekClient, context, source, Math.min(total, maxSampleSize(source))))
-    return {messages: peeked, isDryRun: false}
-  } catch (error) {
-    const isRefused = error instanceof ToolError && HttpError.is(error.cause, 400)
-    const isUnreadable = error instanceof messages.UnreadableMessages || error instanceof TooLarge
-    if (isRefused || isUnreadable || error instanceof DryRunEnd)
-      return {messages: [], isDryRun: error instanceof DryRunEnd}
-    throw error
-  }
-}
-
-/** Beside the peek or the shovel of another move, a peek would miss the first messages, and both would change the order. */
-function peekAlone<T>(client: HttpClient, {shutdown}: Context, source: MoveSource, work: () => Promise<T>): Promise<T> {
-  const peeking = withClaim(client, source, work)
-  return peeking.finally(shutdown.addHook(async () => void (await peeking)))
-}
-
-function peekAtClassicQueue(client: HttpClient, context: Context, source: MoveSource, count: number) {
-  const fetch = () => messages.get(client, source, {count, ackMode: 'keep', truncate: 0})
-  return peekAlone(client, context, source, () => awaitingRequeues(client, source, fetch))
-}
-
-async function peekAtQuorumQueue(client: HttpClient, context: Context, source: MoveSource) {
-  if (source.risk || source.retryDelay) return []
-  const plan = await planPeek(client, source, 0, true)
-  if (plan.reorders === 'all') return []
-  const peekInOrder = (run: Peek) => {
-    const fetch = (count: number) =>
-      run(() => messages.get(client, source, {count, ackMode: 'keep', truncate: distinctiveBytes}))
-    return new OrderedPeek({plan, fetch}).run(plan.orderedCount)
-  }
-  return peekAlone(client, context, source, () => withPeeks(client, context, plan, peekInOrder))
 }

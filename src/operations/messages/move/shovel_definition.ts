@@ -14,6 +14,8 @@ export interface ChunkDefinition {
   routingKey?: string | undefined
   /** The number of messages to move, or `'queue-length'` for all that are in the source when the shovel starts. */
   size: number | 'queue-length'
+  /** Raises the prefetch count above `size`, as far as that is safe. */
+  minPrefetchCount?: number
   /** The message counts of the source before the shovel starts. */
   initialDepth: QueueDepth
   /** Set if the virtual host of the source had AMQP 1.0 clients, which may have been disconnected since. */
@@ -53,14 +55,17 @@ export const toShovelDefinition = ({
   route,
   routingKey,
   size,
+  minPrefetchCount = 0,
   initialDepth,
 }: ChunkDefinition): shovels.ShovelDefinition => ({
   'src-protocol': 'amqp091',
   'src-uri': shovels.toLocalUri(source.vhost),
   'src-queue': source.name,
   'src-delete-after': size,
-  'src-prefetch-count':
-    size === 'queue-length' ? maxPrefetchCount(initialDepth) : Math.min(size, maxPrefetchCount(initialDepth)),
+  'src-prefetch-count': Math.min(
+    size === 'queue-length' ? Number.POSITIVE_INFINITY : Math.max(size, minPrefetchCount),
+    maxPrefetchCount(initialDepth),
+  ),
   'dest-protocol': 'amqp091',
   'dest-uri': shovels.toLocalUri(route.vhost),
   'dest-exchange': route.exchange,

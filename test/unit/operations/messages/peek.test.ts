@@ -252,3 +252,18 @@ describe('a backup that stops at a message which cannot be restored', () => {
     })
   })
 })
+
+describe('a move that peeks at a quorum queue', () => {
+  it.each([
+    ['no redelivered messages', [], 2],
+    ['9 redelivered messages', Array(9).fill(16), 9],
+    ['40 redelivered messages', Array(40).fill(1), 30],
+    ['redelivered messages with few attempts left', [...Array(8).fill(1), 17], 2],
+  ])('chooses its prefetch count for %s', async (_, requeues, prefetchCount) => {
+    addQuorumQueue(50, {requeues, tag: 'administrator'})
+    broker.addQueue('work', [], {'x-dead-letter-exchange': ''})
+    expect(await run('move_messages', 'jobs', 'work', '--count', '2')).toMatchObject({exitCode: 0})
+    expect(broker.startedShovels).toMatchObject([{'src-prefetch-count': prefetchCount}])
+    expect(broker.getPayloads('work')).toEqual(['m1', 'm2'])
+  })
+})
