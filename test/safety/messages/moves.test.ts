@@ -1,8 +1,9 @@
-import {once} from 'node:events'
+import {EventEmitter, once} from 'node:events'
 import {describe, expect} from 'vitest'
 import {callApi} from '../../helpers/broker/api.js'
+import {InterceptingProxy, passThrough} from '../../helpers/intercepting_proxy.js'
 import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueue, whileUnacknowledged} from '../../helpers/live/queue_messages.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {asRmqctl, evalErlang, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
 
@@ -25,6 +26,31 @@ describe.concurrent('move_messages', () => {
       expect(await drainQueue(broker, vhost, from)).toEqual([])
       expect(await shovels()).toEqual([])
       expect((await rmqctl('move_messages', from, to)).stdout).toBe('0 messages moved\n')
+    })
+
+  for (const type of ['classic', 'quorum'])
+    it(`moves the messages of a ${type} queue that a peek held while they were counted`, async ({
+      isolatedVhost,
+      onTestFinished,
+    }) => {
+      const {vhost, declare} = isolatedVhost
+      await Promise.all([declare('from', '--type', type), declare('to')])
+      await fillQueue(broker, vhost, 'from', 20)
+      const proxy = new InterceptingProxy(broker.url)
+      onTestFinished(proxy.close)
+      const requests = new EventEmitter()
+      const url = await proxy.http(async (...args) => {
+        if (args[0].method !== 'GET' && requests.emit('write')) await holding
+        await passThrough(...args)
+      })
+      let moving: Promise<unknown> | undefined
+      const holding = whileUnacknowledged(broker, vhost, 'from', () => {
+        moving = runRmqctl({...broker, url}, ['-q', '-p', vhost, 'move_messages', 'from', 'to'], asRmqctl)
+        return once(requests, 'write')
+      })
+      await holding
+      expect(await moving).toMatchObject({exitCode: 0, stdout: '20 messages moved\n'})
+      expect(await drainQueue(broker, vhost, 'to')).toEqual(numbers(20))
     })
 
   it('keeps the order of a quorum source if the last chunk is small', async ({isolatedVhost}) => {

@@ -1,10 +1,13 @@
 import type {HttpClient} from '../../../client/http/client.js'
+import {DryRunEnd} from '../../../client/http/guards.js'
 import {clock} from '../../../lib/clock.js'
+import {ignoreError} from '../../../lib/errors.js'
 import type {Context} from '../../../output/context.js'
 import {fetchDepth, fetchFreshDepth, type QueueDepth} from '../../state/counts.js'
 import {describeDelayed} from '../../state/delayed_messages.js'
+import {readAlone} from './claim.js'
 import {type Sample, Sampler} from './sample.js'
-import type {MoveSource} from './source.js'
+import {type MoveSource, mayHaveConsumers} from './source.js'
 
 /** What is known of the messages in a source before a move. */
 export interface Backlog extends QueueDepth {
@@ -50,9 +53,23 @@ export async function countBacklog(
     if (isSingle && (await sampler.fetch(1)).messages[0]?.message_count === 0) return toBacklog(last)
   }
   const activity = {kind: 'work', describe: () => `Counting the messages in '${source.name}'`} as const
-  const depth = await context.io.withProgress(activity, () => fetchFreshDepth(client, source))
+  const depth = await context.io.withProgress(activity, () => countUndisturbed(client, context, source, wanted))
   const reason = depth.messages_ready < wanted && (await describeDelayed(client, source, depth))
   if (!reason) return toBacklog(depth)
   const delayed = `${reason}, and will remain in '${source.name}'. Run the command again after the delay.`
   return {...toBacklog(depth), delayed}
+}
+
+/** Counts again if the peek of another move may have held some of the wanted messages, which would then stay behind. */
+async function countUndisturbed(
+  client: HttpClient,
+  context: Context,
+  source: MoveSource,
+  wanted: number,
+): Promise<QueueDepth> {
+  const count = () => fetchFreshDepth(client, source)
+  const depth = await count()
+  const isHeld = depth.messages_unacknowledged > 0 && depth.messages_ready < wanted
+  if (!isHeld || (await mayHaveConsumers(client, source))) return depth
+  return (await readAlone(client, context, source, count).catch(ignoreError(DryRunEnd))) ?? depth
 }

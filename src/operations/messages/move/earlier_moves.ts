@@ -14,14 +14,14 @@ import {poll} from '../../../lib/poll.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {removeOrphanedQueue} from '../../state/orphaned_queue.js'
 import {isStagingQueue, movePrefix, toMoveNamePattern} from '../../temporary.js'
+import {withClaim} from './claim.js'
 import {CompetingMoveError, MoveInProgressError} from './errors.js'
-import {withClaim} from './route.js'
 import {waitForEarlierShovel} from './shovel.js'
 import {createStagingError, rollBackStaging, type Staging, selectExisting, toStagingPrefix} from './staging_queues.js'
 
 /**
- * How long another move must have no shovel to count as ended; one poll can miss a short-lived shovel. With a quorum
- * source, or while it returns staged messages, a move may wait two ticks between shovels (`withCounts`).
+ * How long another move must show no progress to count as ended. With a quorum source, or while it returns staged messages,
+ * a move may wait two ticks between shovels (`withCounts`).
  */
 const quietPeriodsMs = {default: 6000, withCounts: 15_000}
 
@@ -112,29 +112,37 @@ async function findMoves(client: HttpClient, source: ResourceRef) {
   // The exchanges of a move are deleted before its staged messages return.
   const openMoves = new Set(found.exchanges.map(toMoveName))
   const isRollingBack = objects.some((each) => isStagingQueue(each.name) && !openMoves.has(toMoveName(each)))
-  return {names: [...new Set(objects.map(toMoveName))], shovels, isRollingBack}
+  // A poll misses most shovels, but sees the objects that a move declares, and which of its queues they have filled or emptied.
+  const filled = found.queues.length > 0 ? await listFilledQueues(client, source.vhost, pattern) : []
+  const progress = JSON.stringify([objects.map(({name}) => name).sort(), filled.sort()])
+  return {names: [...new Set(objects.map(toMoveName))], shovels, isRollingBack, progress}
+}
+
+async function listFilledQueues(client: HttpClient, vhost: string, pattern: RegExp): Promise<string[]> {
+  const counted = await queues.list(client, vhost, ['name', 'messages'], {prefix: movePrefix, source: 'queue'})
+  return counted.filter(({name, messages}) => pattern.test(name) && messages !== 0).map(({name}) => name)
 }
 
 /** @returns the names of the moves that have left objects behind */
 async function waitForMoves(client: HttpClient, source: Source): Promise<string[]> {
-  const seen = new Set<string>()
+  let lastProgress: string | undefined
   let activeAt = clock.now()
   const observe = async () => {
-    const {names, shovels, isRollingBack} = await findMoves(client, source)
+    const {names, shovels, isRollingBack, progress} = await findMoves(client, source)
     for (const shovel of shovels) await waitForMoveShovel(client, source, shovel)
-    if (shovels.length > 0 || names.some((name) => !seen.has(name))) activeAt = clock.now()
-    for (const name of names) seen.add(name)
+    if (shovels.length > 0 || progress !== lastProgress) activeAt = clock.now()
+    if (names.length > 0) lastProgress = progress
     const waitsForCounts = source.type === 'quorum' || isRollingBack
     const isQuiet = clock.now() - activeAt >= quietPeriodsMs[waitsForCounts ? 'withCounts' : 'default']
     return {names, haveEnded: names.length === 0 || isQuiet}
   }
-  const describeWait = () => (seen.size > 0 ? `an earlier move out of '${source.name}'` : '')
+  const describeWait = () => (lastProgress ? `an earlier move out of '${source.name}'` : '')
   const wait = () => poll(observe, {until: ({haveEnded}) => haveEnded, intervalMs: 250})
   try {
     return (await client.waitFor(describeWait, wait)).names
   } catch (error) {
     const isTimeout = error instanceof TimedOut && error.limit === 'deadline'
-    if (seen.size === 0 || !isTimeout) throw error
+    if (!lastProgress || !isTimeout) throw error
     const message = `nothing was moved, because --timeout expired while waiting for ${describeWait()}.`
     throw new ToolError(message, 'temporary')
   }

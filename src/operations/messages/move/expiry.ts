@@ -1,7 +1,5 @@
-import * as consumers from '../../../client/api/consumers.js'
 import {getProperties} from '../../../client/api/messages/losses.js'
 import {fetchPolicyRules} from '../../../client/api/policies/rules.js'
-import {hasStatistics} from '../../../client/api/statistics.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupValues} from '../../../lib/collections.js'
 import type {JsonObject} from '../../../lib/json.js'
@@ -13,7 +11,7 @@ import {hasAmqp10Clients} from '../../state/amqp10.js'
 import {listPermanentRetentions} from './delivery_limit.js'
 import {selectMessages} from './header_filter.js'
 import type {MoveRequest} from './request.js'
-import type {MoveSource} from './source.js'
+import {type MoveSource, mayHaveConsumers} from './source.js'
 
 /**
  * Lists the ways in which the moved messages would expire in `queue`, as far as the sample shows them. The result is never
@@ -50,7 +48,7 @@ export async function listExpiries(
 async function savesExpiringMessages(client: HttpClient, source: MoveSource): Promise<boolean> {
   const retentions = listPermanentRetentions(source, await fetchPolicyRules(client, source.vhost))
   if (retentions.some((each) => each.deadLetterExchange !== undefined)) return true
-  return !(await hasStatistics(client)) || (await consumers.listOfQueue(client, source)).length > 0
+  return mayHaveConsumers(client, source)
 }
 
 /** Lists the queues that have dead-lettered a message since a consumer last rejected it. */

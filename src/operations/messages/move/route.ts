@@ -8,7 +8,7 @@ import type {JsonObject} from '../../../lib/json.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {generateMoveName, isAbandoned, isTemporary, movePrefix, toMoveNamePattern} from '../../temporary.js'
 import {declareLastingExchange} from '../lasting_exchange.js'
-import {CompetingMoveError, withRouteCleanup} from './errors.js'
+import {CompetingMoveError} from './errors.js'
 
 export interface ShovelOutcome {
   /** Whether the shovel was deleted because the source had fewer messages than it was to move. */
@@ -190,20 +190,4 @@ export class TemporaryRoute {
   }
 
   #deleteExchange = ({vhost, name}: ResourceRef) => ignoreNotFound(exchanges.remove(this.#client, vhost, name))
-}
-
-/**
- * Keeps other moves out of `source` while `work` runs, with an exchange that routes nothing.
- *
- * @param work gets the name of that exchange
- * @throws CompetingMoveError
- */
-export async function withClaim<T>(
-  client: HttpClient,
-  source: ResourceRef,
-  work: (name: string) => Promise<T>,
-): Promise<T> {
-  const claim = new TemporaryRoute(client, source, source.vhost)
-  await claim.open(() => claim.addExchange('fanout'))
-  return withRouteCleanup(claim, () => work(claim.name))
 }

@@ -5,8 +5,8 @@ import {HttpError, TooLarge, ToolError} from '../../../lib/errors.js'
 import type {Context} from '../../../output/context.js'
 import {OrderedPeek} from '../ordered_peek.js'
 import {awaitingRequeues, countRequeues, type Peek, planPeek, withPeeks} from '../peek.js'
+import {readAlone} from './claim.js'
 import {dataLossError} from './errors.js'
-import {withClaim} from './route.js'
 import type {MoveSource} from './source.js'
 
 /** The first messages of a move, with truncated payloads. */
@@ -25,14 +25,16 @@ export interface Sample {
  */
 export const maxSampleSize = ({type}: Pick<MoveSource, 'type'>): number => (type === 'quorum' ? 30 : 1000)
 
-const maxPeekDurationMs = 60_000
 /** `OrderedPeek` tells messages apart by their content, so it gets the start of each payload. */
 const distinctiveBytes = 1024
 
 /** The rotation of an `OrderedPeek` counts as up to two deliveries, and the shovel that follows as one. */
 const deliveriesPerMove = 3
 
-/** Takes the sample of a move: `POST /api/queues/{vhost}/{name}/get`. */
+/**
+ * Takes the sample of a move: `POST /api/queues/{vhost}/{name}/get`. It claims the source for that: beside the peek or the
+ * shovel of another move, it would miss the first messages, and both would change the order.
+ */
 export class Sampler {
   /**
    * How many messages the first shovel must prefetch to keep the order of a quorum queue, which puts those that it gets
@@ -62,11 +64,8 @@ export class Sampler {
   }
 
   async #peek(total: number): Promise<Omit<Sample, 'isComplete'>> {
-    // A peek deletes the objects that it creates. Its own client keeps these writes out of the changes of the command.
-    const client = this.client.withTimeout(Math.min(this.client.remainingMs, maxPeekDurationMs) / 1000)
     try {
-      const isQuorum = this.source.type === 'quorum'
-      const peeked = await (isQuorum ? this.#peekAtQuorumQueue(client) : this.#peekAtClassicQueue(client, total))
+      const peeked = await (this.source.type === 'quorum' ? this.#peekAtQuorumQueue() : this.#peekAtClassicQueue(total))
       return {messages: peeked, isDryRun: false}
     } catch (error) {
       const isRefused = error instanceof ToolError && HttpError.is(error.cause, 400)
@@ -77,25 +76,20 @@ export class Sampler {
     }
   }
 
-  /** Beside the peek or the shovel of another move, a peek would miss the first messages, and both would change the order. */
-  #runAlone<T>(client: HttpClient, work: () => Promise<T>): Promise<T> {
-    const running = withClaim(client, this.source, work)
-    return running.finally(this.context.shutdown.addHook(async () => void (await running)))
-  }
-
-  #peekAtClassicQueue(client: HttpClient, total: number): Promise<messages.ReceivedMessage[]> {
+  #peekAtClassicQueue(total: number): Promise<messages.ReceivedMessage[]> {
     const {source} = this
     const count = Math.min(total, maxSampleSize(source))
-    const fetch = () => messages.get(client, source, {count, ackMode: 'keep', truncate: 0})
-    return this.#runAlone(client, () => awaitingRequeues(client, source, fetch))
+    return readAlone(this.client, this.context, source, (client) =>
+      awaitingRequeues(client, source, () => messages.get(client, source, {count, ackMode: 'keep', truncate: 0})),
+    )
   }
 
-  async #peekAtQuorumQueue(client: HttpClient): Promise<messages.ReceivedMessage[]> {
-    const {source} = this
+  async #peekAtQuorumQueue(): Promise<messages.ReceivedMessage[]> {
+    const {context, source} = this
     if (source.risk || source.retryDelay) return []
-    const plan = await planPeek(client, source, 0, true)
+    const plan = await planPeek(this.client, source, 0, true)
     if (plan.reorders === 'all') return []
-    const peekInOrder = async (run: Peek) => {
+    const peekInOrder = async (client: HttpClient, run: Peek) => {
       const fetch = (count: number) =>
         run(() => messages.get(client, source, {count, ackMode: 'keep', truncate: distinctiveBytes}))
       const peek = new OrderedPeek({plan, fetch})
@@ -104,7 +98,9 @@ export class Sampler {
       this.minPrefetchCount = hasAttempts ? peek.head.length : 0
       return peeked
     }
-    return this.#runAlone(client, () => withPeeks(client, this.context, plan, peekInOrder))
+    return readAlone(this.client, context, source, (client) =>
+      withPeeks(client, context, plan, (run) => peekInOrder(client, run)),
+    )
   }
 }
 

@@ -1,6 +1,8 @@
+import * as consumers from '../../../client/api/consumers.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {assertAvailable} from '../../../client/api/queues/unavailable.js'
 import * as session from '../../../client/api/session/index.js'
+import {hasStatistics} from '../../../client/api/statistics.js'
 import {QueueNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
@@ -58,3 +60,7 @@ export async function fetchMoveSource(
   }
   return {...queueRef, type, arguments: queue.arguments, ...plan}
 }
+
+/** Whether the statistics show a consumer of the source, or are disabled: `GET /api/consumers/{vhost}`. */
+export const mayHaveConsumers = async (client: HttpClient, source: MoveSource): Promise<boolean> =>
+  !(await hasStatistics(client)) || (await consumers.listOfQueue(client, source)).length > 0

@@ -144,6 +144,22 @@ describe('a move that waits for others', () => {
     expect(broker.writes[0]).toMatch(firstWrite)
   })
 
+  it.each<[string, (move: string, step: number) => unknown]>([
+    ['declares objects', (move, step) => broker.addExchange(`${move}-${step}`, 'fanout')],
+    ['fills and empties a staging queue', (move, step) => broker.addQueue(`${move}-staging-0`, deadLetters(step % 2))],
+  ])('deletes nothing of a slow move that %s, although it sees no shovel', async (_, proceed) => {
+    const other = startOtherMove()
+    let polls = 0
+    broker.on(shovelListing, () => {
+      if (++polls % 15 === 0 && polls <= 60) proceed(other, polls / 15)
+      if (polls !== 70) return
+      for (const name of broker.leftovers) broker.exchanges.delete(name) || broker.deleteQueue(name)
+    })
+    expect(await run('move_messages', 'failed', 'jobs')).toMatchObject({exitCode: 0})
+    expect(broker.writes[0]).toMatch(firstWrite)
+    expect(polls).toBeGreaterThanOrEqual(70)
+  })
+
   it('allows a rollback the time to count its staging queues', async () => {
     const staging = broker.addQueue(`${generateMoveName({vhost: '/', name: 'failed'})}-staging-0`)
     let polls = 0

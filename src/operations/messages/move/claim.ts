@@ -1,0 +1,40 @@
+import type {HttpClient} from '../../../client/http/client.js'
+import type {Context} from '../../../output/context.js'
+import type {ResourceRef} from '../../state/counts.js'
+import {withRouteCleanup} from './errors.js'
+import {TemporaryRoute} from './route.js'
+
+const maxReadDurationMs = 60_000
+
+/**
+ * Keeps other moves out of `source` while `work` runs, with an exchange that routes nothing.
+ *
+ * @param work gets the name of that exchange
+ * @throws CompetingMoveError
+ */
+export async function withClaim<T>(
+  client: HttpClient,
+  source: ResourceRef,
+  work: (name: string) => Promise<T>,
+): Promise<T> {
+  const claim = new TemporaryRoute(client, source, source.vhost)
+  await claim.open(() => claim.addExchange('fanout'))
+  return withRouteCleanup(claim, () => work(claim.name))
+}
+
+/**
+ * Peeks at `source`, or counts it, under a claim that an early exit releases too.
+ *
+ * @param read gets a client whose writes do not count as changes of the command, so it must undo them
+ * @throws CompetingMoveError, or DryRunEnd before `read` is called
+ */
+export function readAlone<T>(
+  client: HttpClient,
+  {shutdown}: Context,
+  source: ResourceRef,
+  read: (client: HttpClient) => Promise<T>,
+): Promise<T> {
+  const reader = client.withTimeout(Math.min(client.remainingMs, maxReadDurationMs) / 1000)
+  const reading = withClaim(reader, source, () => read(reader))
+  return reading.finally(shutdown.addHook(async () => void (await reading)))
+}
