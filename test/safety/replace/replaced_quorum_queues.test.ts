@@ -5,6 +5,7 @@ import type {Broker} from '../../helpers/broker/index.js'
 import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
 import {startNode} from '../../helpers/live/dedicated_brokers.js'
 import {ids, runUntil, startConsumer} from '../../helpers/live/interruptions.js'
+import {clusterPollOptions} from '../../helpers/live/nodes.js'
 import {drainQueue, fillQueueByExchange, requeueHead} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
@@ -89,7 +90,11 @@ describe('a quorum queue whose messages are at its delivery limit', () => {
   })
 
   it('is not replaced if an argument sets the limit', async () => {
-    const {exitCode, stdout} = await runRmqctl(broker, await createQueue('refused', {'x-delivery-limit': 1}), asRmqctl)
+    const args = await createQueue('refused', {'x-delivery-limit': 1})
+    // Until the queue's tick reports its messages, only the check after the plan finds them.
+    const listQueues = () => sendRequest(broker, 'GET', '/queues/refused?disable_stats=true&enable_queue_totals=true')
+    await expect.poll(listQueues, clusterPollOptions).toMatchObject([{messages: ids.length}])
+    const {exitCode, stdout} = await runRmqctl(broker, args, asRmqctl)
     expect([exitCode, stdout]).toEqual([2, expect.stringContaining('which cannot be raised')])
     expect(await sendRequest(broker, 'GET', '/consumers/refused')).toHaveLength(1)
   })
