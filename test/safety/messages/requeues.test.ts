@@ -12,6 +12,19 @@ import {asRmqctl, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
 
 const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}`)
 
+/** Declares `jobs`, and its dead-letter queue `dead` with `count` dead letters. */
+async function prepareDeadLetters(
+  {vhost, declare}: {vhost: string; declare: (name: string, ...args: string[]) => Promise<unknown>},
+  type: string,
+  count: number,
+) {
+  await declare('dead', '--type', type)
+  await declare('jobs', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
+  await fillQueue(broker, vhost, 'jobs', count)
+  await rejectAll(broker, vhost, 'jobs', count)
+  await waitForMessages(broker, vhost, 'dead', count)
+}
+
 describe.concurrent('requeue_messages', () => {
   it('counts the messages of several shovels', async ({isolatedVhost}) => {
     const {vhost, rmqctl, declare} = isolatedVhost
@@ -52,12 +65,8 @@ describe.concurrent('requeue_messages', () => {
       isolatedVhost,
       onTestFinished,
     }) => {
-      const {vhost, declare} = isolatedVhost
-      await declare('dead', '--type', type)
-      await declare('jobs', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
-      await fillQueue(broker, vhost, 'jobs', 200)
-      await rejectAll(broker, vhost, 'jobs', 200)
-      await waitForMessages(broker, vhost, 'dead', 200)
+      const {vhost} = isolatedVhost
+      await prepareDeadLetters(isolatedVhost, type, 200)
       const proxy = new InterceptingProxy(broker.url)
       onTestFinished(proxy.close)
       const peeks = new EventEmitter()
@@ -82,12 +91,8 @@ describe.concurrent('requeue_messages', () => {
       isolatedVhost,
       onTestFinished,
     }) => {
-      const {vhost, declare, namesOf} = isolatedVhost
-      await declare('dead', '--type', type)
-      await declare('jobs', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
-      await fillQueue(broker, vhost, 'jobs', 50)
-      await rejectAll(broker, vhost, 'jobs', 50)
-      await waitForMessages(broker, vhost, 'dead', 50)
+      const {vhost, namesOf} = isolatedVhost
+      await prepareDeadLetters(isolatedVhost, type, 50)
       const proxy = new InterceptingProxy(broker.url)
       onTestFinished(proxy.close)
       const url = await proxy.http((...args) => {
@@ -105,12 +110,8 @@ describe.concurrent('requeue_messages', () => {
     it(`keeps the order of a quorum queue if --count takes a few, after a look at ${looked}`, async ({
       isolatedVhost,
     }) => {
-      const {vhost, rmqctl, declare} = isolatedVhost
-      await declare('dead', '--type', 'quorum')
-      await declare('jobs', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
-      await fillQueue(broker, vhost, 'jobs', 50)
-      await rejectAll(broker, vhost, 'jobs', 50)
-      await waitForMessages(broker, vhost, 'dead', 50)
+      const {vhost, rmqctl} = isolatedVhost
+      await prepareDeadLetters(isolatedVhost, 'quorum', 50)
       if (looked > 0) expect(await rmqctl('get_messages', '--count', `${looked}`, 'dead')).toMatchObject({exitCode: 0})
       for (const count of ['1', '8', '2'])
         expect(await rmqctl('requeue_messages', '--count', count, 'dead')).toMatchObject({exitCode: 0})
@@ -119,12 +120,8 @@ describe.concurrent('requeue_messages', () => {
     })
 
   it('uses up no attempts of the messages far behind its --count', async ({isolatedVhost}) => {
-    const {vhost, segment, rmqctl, declare} = isolatedVhost
-    await declare('dead', '--type', 'quorum')
-    await declare('jobs', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
-    await fillQueue(broker, vhost, 'jobs', 9)
-    await rejectAll(broker, vhost, 'jobs', 9)
-    await waitForMessages(broker, vhost, 'dead', 9)
+    const {segment, rmqctl} = isolatedVhost
+    await prepareDeadLetters(isolatedVhost, 'quorum', 9)
     expect(await rmqctl('requeue_messages', '--count', '1', 'dead')).toMatchObject({exitCode: 0})
     const get = {count: 9, ackmode: 'ack_requeue_false', encoding: 'auto'}
     const rest: {redelivered: boolean}[] = await sendRequest(broker, 'POST', `/queues/${segment}/dead/get`, get)
