@@ -2,7 +2,6 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {bulkFlags, extensionFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
-import {withQueueAccess} from '../cli/removal/queue_access.js'
 import {createQueueTargets, removeQuorumQueue, suggestQueue} from '../cli/removal/queue_targets.js'
 import {RemovalSkipped} from '../cli/removal/revalidate_removal.js'
 import {requiresZero} from '../cli/views/conditions.js'
@@ -77,7 +76,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     const name = this.args.queue_name
     if (force) await this.via.prefer('cannot force a deletion')
     try {
-      const ready = await withQueueAccess(this, {vhost, name}, 'configure', (client) => this.#remove(client, name))
+      const ready = await this.#remove(this.client, name)
       return `Queue was successfully deleted${ready === undefined ? '' : ` with ${ready} ready messages`}`
     } catch (error) {
       if (force && HttpError.is(error, 400, 401, 403))

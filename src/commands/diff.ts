@@ -76,7 +76,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
     }
     if (flags.from === undefined) return compareWithBroker(client, await loadDesiredState(files, options), scope)
     const settings = await resolveCluster(flags.from, {...flags, vhost: undefined, node: undefined}, this.context)
-    const source = connect(this.io, settings, {idleMs: 0})
+    const source = connect(this.context, settings, {idleMs: 0})
     try {
       const sourceKinds = await listReadableKinds(source, explicitVhost, scope.filter)
       await assertSourceVhost(source, explicitVhost)

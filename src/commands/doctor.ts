@@ -4,7 +4,6 @@ import {parseIgnoredRules} from '../cli/flags/ignored_rules.js'
 import {repeatable} from '../cli/parser/flags.js'
 import {describeIgnored, toDoctorStatus} from '../cli/views/doctor_status.js'
 import * as session from '../client/api/session/index.js'
-import type {HttpClient} from '../client/http/client.js'
 import {checkFilePermissions} from '../config/check.js'
 import {connect} from '../config/connect.js'
 import {resolveSettings, type Settings} from '../config/resolve.js'
@@ -12,6 +11,7 @@ import {groupBy} from '../lib/collections.js'
 import {TooLarge, ToolError} from '../lib/errors.js'
 import {prefetch} from '../lib/parallel.js'
 import {pluralize} from '../lib/text.js'
+import {accessRules, checkAccess} from '../operations/diagnostics/access.js'
 import {addActivity} from '../operations/diagnostics/activity.js'
 import {ClusterView} from '../operations/diagnostics/cluster_view.js'
 import {type ConnectivityResult, warningResult} from '../operations/diagnostics/connectivity/check_results.js'
@@ -35,7 +35,7 @@ import {
 import {findInterrupted, interruptionRules, selectLeftoverMessages} from '../operations/replace/interrupted.js'
 import {createLimitLoader} from '../operations/snapshot/limits.js'
 import {fetchLinks, withLinks} from '../operations/snapshot/links.js'
-import {hasInaccessibleVhosts, mapSnapshots, type Snapshot} from '../operations/snapshot/snapshot.js'
+import {mapSnapshots, type Snapshot} from '../operations/snapshot/snapshot.js'
 import {mayBeInUse} from '../operations/temporary.js'
 import {colorizeCell} from '../output/colors.js'
 import {fromJson} from '../output/columns.js'
@@ -122,7 +122,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
       ...warningResult('config', summary, detail),
     }))
     for (const target of settings.targets) {
-      const results = await checkEndpoint(this.io, target, {...settings, waitsForStatistics: false})
+      const results = await checkEndpoint(this.context, target, {...settings, waitsForStatistics: false})
       checks.push(...results.map((result) => ({endpoint: toEndpoint(target), ...result})))
     }
     return checks
@@ -130,7 +130,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
 
   /** Only --vhost limits the checks to one virtual host; the default virtual host of a profile does not. */
   async #checkCluster(settings: Settings): Promise<{findings: Finding[]; hidden: string[]}> {
-    const client = connect(this.io, settings)
+    const client = connect(this.context, {...settings, isDryRun: this.flags['dry-run']})
     try {
       const {vhost} = this.flags
       const links = prefetch(fetchLinks(client, vhost))
@@ -147,20 +147,33 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
           addActivity(client, linked),
           addLimits(linked, scope),
         ])
-        return checkSnapshot(client, {...withLimits, queues, channels}, scope, this.#ignores)
+        return checkSnapshot({...withLimits, queues, channels}, this.#ignores)
       })
       const note = parts[0]?.note
       if (note) this.io.warn(`Note: ${note}.`)
       const leftovers = parts.flatMap((part) => part.leftovers)
-      const interrupted = await findInterrupted(client, leftovers, vhost)
+      const [interrupted, access] = await Promise.all([
+        findInterrupted(client, leftovers, vhost),
+        checkAccess(client, vhost, {
+          shovels: (await links).shovels,
+          checkedVhosts: new Set(parts.flatMap(({vhosts}) => vhosts)),
+        }),
+      ])
       const findings = mergeFindings(
         parts.map((part) => part.findings),
         [interruptionRules.temporaryPolicy, ...healthRules],
       )
       return {
         // The leftovers of an interrupted run may be the cause of the other findings, so they come first.
-        findings: prependCommandFlags([...interrupted, ...findings], this.connectionArgs),
-        hidden: [...new Set(parts.flatMap(({hidden}) => hidden))],
+        findings: prependCommandFlags([...interrupted, ...findings, ...access], this.connectionArgs),
+        hidden: [
+          ...new Set([
+            ...parts.flatMap(({hidden}) => hidden),
+            ...(access.some(({rule}) => rule === accessRules.unchecked.name)
+              ? ['virtual hosts without permissions']
+              : []),
+          ]),
+        ],
       }
     } catch (error) {
       const detail = 'check one virtual host at a time with --vhost.'
@@ -193,20 +206,21 @@ function assertHealthy(failures: readonly Check[], findings: readonly Finding[])
 }
 
 /** The result holds no reference to the snapshot, so that the snapshot can be garbage-collected. */
-async function checkSnapshot(client: HttpClient, snapshot: Snapshot, vhost: string | undefined, ignores: IgnoreTest) {
+function checkSnapshot(snapshot: Snapshot, ignores: IgnoreTest) {
   const cluster = new ClusterView(snapshot)
   // Another rmqctl may be moving messages at this moment.
   const persistent = runRules(healthRules, cluster, ignores).filter(
     ({objects}) => objects.length === 0 || !objects.every(({name}) => mayBeInUse(name)),
   )
-  const isPartial = vhost === undefined && (await hasInaccessibleVhosts(client, snapshot))
   return {
     findings: [
       ...runRules([interruptionRules.temporaryPolicy, interruptionRules.stagedMessages], snapshot),
       ...persistent,
     ],
     leftovers: selectLeftoverMessages(snapshot),
-    hidden: [...snapshot.hidden, ...(isPartial ? ['virtual hosts without permissions'] : [])],
+    // Every virtual host has exchanges.
+    vhosts: [...new Set(snapshot.exchanges.map(({vhost}) => vhost))],
+    hidden: snapshot.hidden,
     note: cluster.unknownMaintenanceReason,
   }
 }

@@ -1,12 +1,12 @@
 import * as Flags from '@oclif/core/flags'
 import {StatusCommand} from '../cli/base/status.js'
-import {warnOfHiddenLinks} from '../cli/lists/all_vhosts.js'
+import {assertComplete} from '../cli/lists/all_vhosts.js'
 import {warnOfMissingVhost} from '../cli/lists/empty_list.js'
 import {vhost} from '../cli/parser/flags.js'
 import {toFederationLinkRecord, toLinkRows} from '../cli/views/links.js'
 import * as federation from '../client/api/federation.js'
 import {listInVhostOrAll} from '../client/api/lookup.js'
-import * as session from '../client/api/session/index.js'
+import {listHiddenVhosts} from '../client/api/session/access.js'
 import {assertNotHidden} from '../client/api/vhosts/access.js'
 import {compareBytes} from '../lib/byte_order.js'
 
@@ -52,12 +52,10 @@ export default class FederationStatus extends StatusCommand<typeof FederationSta
       .sort((a, b) => compareBytes(getSortKey(a), getSortKey(b)))
     if (explicitVhost !== undefined && links.length === 0) await assertNotHidden(this.client, explicitVhost)
     if (links.length === 0) await warnOfMissingVhost(this, explicitVhost)
-    const user = await session.whoami(this.client)
-    const mayBeIncomplete = explicitVhost === undefined || links.length === 0
-    if (mayBeIncomplete && !session.isAdministrator(user)) await warnOfHiddenLinks(this, explicitVhost)
     if (this.io.stdout.isInteractive) this.printer.defaultFormatter = 'aligned'
     const records = links.map((link) => toFederationLinkRecord(link, this.printer.isPlain ? null : ''))
     await this.printer.printRows(toLinkRows(records, this.printer.formatterName))
+    if (explicitVhost === undefined) await assertComplete(this.client, await listHiddenVhosts(this.client))
   }
 }
 

@@ -6,6 +6,7 @@ import {headerFilterFlag, parseHeaderFilter} from '../cli/flags/header_filter.js
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {formatMovePreview} from '../cli/views/move_preview.js'
 import {DryRunEnd} from '../client/http/guards.js'
+import {type Need, ownObjectNeeds, toNeed} from '../client/http/needs.js'
 import {ignoreError, ToolError, UsageError} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
 import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
@@ -67,6 +68,11 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
   }
 
   #filter: HeaderFilter | undefined
+
+  override get needs(): Need[] {
+    const {source, destination} = this.args
+    return [...ownObjectNeeds, toNeed('read', source), toNeed('write', source), toNeed('write', destination)]
+  }
 
   protected override get requirements() {
     return this.flags.header ? sortingRequirements : moveRequirements

@@ -2,7 +2,6 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {bulkFlags, extensionFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
-import {withQueueAccess} from '../cli/removal/queue_access.js'
 import {createQueueTargets, suggestQueue} from '../cli/removal/queue_targets.js'
 import {queueColumns} from '../cli/views/queues.js'
 import * as queues from '../client/api/queues/index.js'
@@ -51,13 +50,10 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
 
   protected override async perform() {
     const {client, flags, args} = this
-    const queue = {vhost: flags.vhost, name: args.queue}
-    await withQueueAccess(this, queue, 'read', (sender) => queues.purge(sender, flags.vhost, args.queue)).catch(
-      async (error) => {
-        if (error instanceof QueueNotFound && !flags['if-exists'])
-          await suggestQueue(client, this.io, flags.vhost, args.queue)
-        return queues.translateNotFound(client)(error)
-      },
-    )
+    await queues.purge(client, flags.vhost, args.queue).catch(async (error) => {
+      if (error instanceof QueueNotFound && !flags['if-exists'])
+        await suggestQueue(client, this.io, flags.vhost, args.queue)
+      return queues.translateNotFound(client)(error)
+    })
   }
 }

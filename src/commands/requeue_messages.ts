@@ -5,6 +5,7 @@ import {headerFilterFlag, parseHeaderFilter} from '../cli/flags/header_filter.js
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {formatMovePreview} from '../cli/views/move_preview.js'
 import {createRemainderError, describeDoubts, formatRequeueResult} from '../cli/views/requeue.js'
+import {type Need, ownObjectNeeds, toNeed} from '../client/http/needs.js'
 import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
 import {type Backlog, countBacklog} from '../operations/messages/move/backlog.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
@@ -57,6 +58,11 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
   }
 
   #filter: HeaderFilter | undefined
+
+  override get needs(): Need[] {
+    // The messages name their destinations.
+    return [...ownObjectNeeds, toNeed('read', this.args.queue), {access: 'write', pattern: '.*'}]
+  }
 
   protected override get requirements() {
     return {...sortingRequirements, purpose: 'requeue messages'}

@@ -1,9 +1,9 @@
 import {StatusCommand} from '../cli/base/status.js'
-import {warnOfHiddenLinks, warnOfOmittedVhosts} from '../cli/lists/all_vhosts.js'
+import {assertComplete} from '../cli/lists/all_vhosts.js'
 import {warnOfMissingVhost} from '../cli/lists/empty_list.js'
 import {vhost} from '../cli/parser/flags.js'
 import {toLinkRows, toShovelRecord} from '../cli/views/links.js'
-import {listInVhostOrAll} from '../client/api/lookup.js'
+import {listHiddenVhosts} from '../client/api/session/access.js'
 import * as session from '../client/api/session/index.js'
 import * as shovels from '../client/api/shovels.js'
 import {nodeSupports} from '../client/api/versions.js'
@@ -17,7 +17,7 @@ export default class ShovelStatus extends StatusCommand<typeof ShovelStatus> {
   static override examples = ['<%= config.bin %> <%= command.id %> --json']
   static override section = 'Shovel plugin'
   static override guides = ['shovel']
-  static override access = 'the monitoring tag and permissions on the virtual hosts of the shovels'
+  static override access = 'the administrator tag, or the monitoring tag and access to the virtual hosts of the shovels'
   static override strict = false
   static override flags = vhost
   static override defaultFormatter = 'table' as const
@@ -32,32 +32,24 @@ export default class ShovelStatus extends StatusCommand<typeof ShovelStatus> {
 
   protected override async work() {
     const {explicitVhost} = this
-    const all = await listInVhostOrAll(explicitVhost, (name) => shovels.listVerbatim(this.client, name))
+    const {statuses: all, hiddenVhosts: hidden} = await shovels.listVerbatim(this.client, explicitVhost)
     // Before 3.13.2 rabbitmqctl lists only the shovels of the node itself.
     const isNodeLocal = all.length > 0 && !(await nodeSupports(this.client, 'cliClusterWideShovels'))
     const listed = isNodeLocal ? all.filter(({node}) => node === this.flags.node) : all
-    const links = listed
-      .filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
-      .sort((a, b) => compareBytes(getSortKey(a), getSortKey(b)))
+    const links = listed.toSorted((a, b) => compareBytes(getSortKey(a), getSortKey(b)))
     if (explicitVhost !== undefined && links.length === 0) await assertNotHidden(this.client, explicitVhost)
-    if (explicitVhost === undefined || links.length === 0) await this.#reportHiddenShovels()
+    if (hidden.length > 0) await this.#refuseOrDelegate()
+    else if (explicitVhost === undefined) hidden.push(...(await listHiddenVhosts(this.client)))
     if (links.length === 0) await warnOfMissingVhost(this, explicitVhost)
     const records = links.map((link) => toShovelRecord(link, this.printer.isPlain ? null : ''))
     await this.printer.printRows(toLinkRows(records, this.printer.formatterName))
+    await assertComplete(this.client, hidden)
   }
 
-  async #reportHiddenShovels() {
-    const user = await session.whoami(this.client)
+  async #refuseOrDelegate() {
     const {client, explicitVhost} = this
-    const hidden = session.isAdministrator(user)
-      ? await shovels.listInaccessibleVhosts(client, explicitVhost)
-      : undefined
-    if (!hidden) return warnOfHiddenLinks(this, explicitVhost)
-    if (hidden.length === 0) return
-    // Unlike other objects, shovels are hidden even from an administrator.
-    if (explicitVhost !== undefined) throw noAccessError(client, user.name, explicitVhost)
+    if (explicitVhost !== undefined) throw noAccessError(client, (await session.whoami(client)).name, explicitVhost)
     await this.via.prefer('hides the shovels of virtual hosts in which the user has no permissions')
-    warnOfOmittedVhosts(this.io, user.name, hidden)
   }
 }
 

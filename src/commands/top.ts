@@ -1,11 +1,13 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
+import {assertComplete} from '../cli/lists/all_vhosts.js'
 import {vhost} from '../cli/parser/flags.js'
 import {TopApp} from '../cli/top/app.js'
 import {fetchSnapshot, getRefreshInterval} from '../cli/top/monitor.js'
 import {findCount, getDeliverRate, getPublishRate} from '../cli/top/queues.js'
 import {createViewState, type TopSnapshot, type TopViewState} from '../cli/top/state.js'
 import {drawScreen, reservedRows} from '../cli/top/view.js'
+import {listHiddenVhosts} from '../client/api/session/access.js'
 import {clock} from '../lib/clock.js'
 import {getScreenSize} from '../output/screen/frame.js'
 import {renderLine} from '../output/screen/lines.js'
@@ -37,11 +39,16 @@ export default class Top extends ApiCommand<typeof Top> {
   protected override async work() {
     const view = createViewState(this.explicitVhost)
     const {formatter, count} = this.flags
+    const checkCompleteness = async () => {
+      const client = this.connection.withNewDeadline(this.io)
+      if (this.explicitVhost === undefined) await assertComplete(client, await listHiddenVhosts(client))
+    }
     if (!this.io.stdout.canRedraw || !this.io.stdin.isTTY || formatter !== undefined || count !== undefined)
-      return this.#printFrames(view)
+      return this.#printFrames(view).then(checkCompleteness)
     // The full-screen view needs raw mode and resize events, which `Io` does not provide.
     const {stdin: input, stdout: output} = process
     const first = await this.#refresh(view, getScreenSize(output).rows - reservedRows)
+    await checkCompleteness().catch((error) => this.warn(error))
     const options = {context: this.context, input, output}
     await new TopApp(first, view, {...options, fetchSnapshot: (next, rows) => this.#refresh(next, rows)}).run()
   }

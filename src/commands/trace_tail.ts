@@ -3,6 +3,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost, withOptionalValue} from '../cli/parser/flags.js'
 import type {HttpClient} from '../client/http/client.js'
 import {tokenAdvice} from '../client/http/login.js'
+import {type Need, needAll, toNeed} from '../client/http/needs.js'
 import {connect} from '../config/connect.js'
 import {clock} from '../lib/clock.js'
 import {ToolError, UsageError} from '../lib/errors.js'
@@ -75,6 +76,10 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
   }
   static override effect = 'write' as const
 
+  override get needs(): Need[] {
+    return [...needAll('rmqctl-trace-.*'), toNeed('read', this.flags.exchange ?? 'amq.rabbitmq.trace')]
+  }
+
   protected override validate() {
     const {formatter} = this.flags
     if (formatter !== undefined && !/^(string|json|json_stream)$/i.test(formatter))
@@ -95,7 +100,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     const source =
       exchange === undefined ? toFirehoseSource(this.flags) : await resolveExchangeSource(this.client, vhost, exchange)
     const {timeout, ...settingsWithoutTimeout} = this.connection.settings
-    const client = connect(this.io, settingsWithoutTimeout)
+    const client = connect(this.context, settingsWithoutTimeout)
     const {shutdown} = this.context
     const prefix = exchange === undefined ? await this.#ensureTracing(client) : tapPrefix
     if (this.isDryRun) return client.close()

@@ -1,17 +1,33 @@
+import {TemporaryPermissions} from '../client/api/permissions/temporary.js'
 import {type ChangeCheck, HttpClient} from '../client/http/client.js'
 import {DryRunEnd} from '../client/http/guards.js'
 import type {ClientHooks, ConnectionLimits} from '../client/http/options.js'
 import {redactSecrets} from '../lib/redact.js'
+import type {Context} from '../output/context.js'
 import type {Io} from '../output/io.js'
+import {isDryRunSet} from './layers.js'
 import type {Settings} from './resolve.js'
 
 /** Creates a client that reports progress, HTTP traces and warnings on `io`. The caller must close it. */
-export function connect(io: Io, settings: Settings, limits?: Partial<ConnectionLimits>): HttpClient {
+export function connect(
+  {io, env, shutdown}: Context,
+  settings: Settings,
+  limits?: Partial<ConnectionLimits>,
+): HttpClient {
   const {timeout = 10} = settings
   // Node.js cannot cancel a DNS lookup, which takes 10 seconds if no name server responds. The system resolver reads
   // the process environment, not that of the context.
   if (timeout < 10) process.env.RES_OPTIONS ??= `timeout:1 attempts:${timeout}`
-  return HttpClient.connect({...settings, hooks: createHooks(io, settings)}, limits, preventLockout)
+  const access = new TemporaryPermissions({
+    isDryRun: () => isDryRunSet(env),
+    mayResume: settings.mayResume === true,
+    shutdown,
+    io,
+  })
+  return HttpClient.connect({...settings, hooks: createHooks(io, settings)}, limits, {
+    checkChange: preventLockout,
+    access,
+  })
 }
 
 /** Keeps rmqctl's own user from being locked out as the last administrator. It loads `node:crypto` on demand. */

@@ -249,3 +249,8 @@ type FlagValues = {[K in SettingKey as FlagName<K>]: SettingValues[K]} & {
 }
 
 export type ConnectionFlags = {[Name in keyof FlagValues]?: FlagValues[Name] | undefined}
+
+/** Whether RMQCTL_DRY_RUN is on. @throws ConfigError (78) for an invalid value */
+export function isDryRunSet(env: NodeJS.ProcessEnv): boolean {
+  return parseBoolean('RMQCTL_DRY_RUN', env.RMQCTL_DRY_RUN ?? '')
+}

@@ -36,6 +36,11 @@ export interface Settings extends ClientOptions {
   traceHttp: boolean
   /** Whether a client with these settings throws DryRunEnd instead of sending a write. */
   isDryRun?: boolean
+  /**
+   * Whether the command may be the rerun of a killed one. It then removes leftover temporary permissions from the virtual
+   * hosts that it reads, even if nothing else is left to do.
+   */
+  mayResume?: boolean
   /** Whether commands are delegated to the CLI tools even if the API could serve them. */
   isViaAlways?: true
   via?: {

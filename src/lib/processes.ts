@@ -1,4 +1,4 @@
-import {readFileSync} from 'node:fs'
+import {readFileSync, statSync} from 'node:fs'
 
 /** Whether a process with this ID exists on this machine. */
 export function isRunning(pid: number): boolean {
@@ -8,6 +8,21 @@ export function isRunning(pid: number): boolean {
     // The process belongs to another user.
     return (error as NodeJS.ErrnoException).code === 'EPERM'
   }
+}
+
+/** Identifies a process by its ID, and the kernel and container in which that is unique. Empty on other systems than Linux. */
+export function getProcessKey(pid = process.pid): string {
+  try {
+    return `${pid}_${readFileSync('/proc/sys/kernel/random/boot_id').subarray(0, 8)}${statSync('/proc/self/ns/pid').ino}`
+  } catch {
+    return ''
+  }
+}
+
+/** Whether the process of a `getProcessKey` is known to have ended, which only its own machine can tell. */
+export function hasEnded(key: string): boolean {
+  const pid = Number.parseInt(key, 10)
+  return key !== '' && key === getProcessKey(pid) && !isRunning(pid)
 }
 
 /**

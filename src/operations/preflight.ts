@@ -10,6 +10,7 @@ import * as users from '../client/api/users/index.js'
 import * as versions from '../client/api/versions.js'
 import type {HttpClient} from '../client/http/client.js'
 import {tokenAdvice} from '../client/http/login.js'
+import {toNeed} from '../client/http/needs.js'
 import {getOrCompute} from '../lib/collections.js'
 import {type ExitName, ignoreStatus, NothingChanged, statisticsDisabledReason, ToolError} from '../lib/errors.js'
 import {endSentence, pluralize} from '../lib/text.js'
@@ -37,8 +38,11 @@ export interface Requirements {
   tag?: AccessLevel
   /** These are checked only for an internal administrator, because other users cannot read their permissions. */
   permissions?: readonly ResourceAccess[]
-  /** The virtual hosts that the operation creates and then fills. */
-  newVhosts?: readonly string[]
+  /**
+   * What to do in a virtual host where the user has no entry. By default a temporary one is set. `assume` is for a prediction,
+   * which writes nothing, and `refuse` for something that outlives the command.
+   */
+  ifNoEntry?: 'assume' | 'refuse' | undefined
   /** The permissions that the operation grants to the current user before it needs them. */
   plannedGrants?: readonly permissions.Grant[]
   plugins?: readonly plugins.RequiredPlugin[]
@@ -142,7 +146,10 @@ export async function canCheckPermissions(client: HttpClient, vhost: string): Pr
   )
 }
 
-const checkPermissions: Check = async (client, {purpose, permissions: required = [], plannedGrants = []}) => {
+const checkPermissions: Check = async (
+  client,
+  {purpose, permissions: required = [], plannedGrants = [], ifNoEntry},
+) => {
   if (required.length === 0) return undefined
   const caller = await session.whoami(client)
   const vhosts = [...new Set(required.map(({vhost}) => vhost))]
@@ -156,20 +163,23 @@ const checkPermissions: Check = async (client, {purpose, permissions: required =
     // An empty pattern denies everything.
     return pattern !== '' && match(name)(0)
   }
-  const denied = required.find((permission) => !isPermitted(permission))
-  if (!denied) return undefined
-  if (isPermitted(denied) === undefined)
-    return `the ${denied.access} pattern of user '${caller.name}' in vhost '${denied.vhost}' cannot be evaluated: simplify it to ${purpose}`
-  const advice = await session.describeGrant(client, denied.vhost)
-  return `to ${purpose}, even an administrator needs permissions in the virtual host. ${advice}`
-}
-
-const checkNewVhosts: Check = async (client, {purpose, newVhosts = [], plannedGrants = []}) => {
-  const denied = newVhosts.find((name) => !plannedGrants.some(({vhost}) => vhost === name))
-  if (denied === undefined || (await versions.nodeSupports(client, 'administratorAccess'))) return undefined
-  if (!(await permissions.findOwn(client, []))) return undefined
-  const {name} = await session.whoami(client)
-  return `to ${purpose} in vhost '${denied}', user '${name}' needs permissions on this RabbitMQ version: add them to the definitions`
+  const mayLackEntry = async (vhost: string) =>
+    ifNoEntry === 'assume' || (!ifNoEntry && (await client.holdAccess(vhost, {rights: 'all'})) !== 'unavailable')
+  for (const vhost of vhosts) {
+    if (!grants.some((grant) => grant.vhost === vhost) && (await mayLackEntry(vhost))) continue
+    const denied = required.filter((permission) => permission.vhost === vhost && !isPermitted(permission))
+    const unknown = denied.find((permission) => isPermitted(permission) === undefined)
+    if (unknown)
+      return `the ${unknown.access} pattern of user '${caller.name}' in vhost '${vhost}' cannot be evaluated: simplify it to ${purpose}`
+    if (denied.length === 0) continue
+    const advice = await session.describeGrant(
+      client,
+      vhost,
+      denied.map(({access, name}) => toNeed(access, name)),
+    )
+    return `user '${caller.name}' lacks permissions in vhost '${vhost}' to ${purpose}. ${advice}`
+  }
+  return undefined
 }
 
 const checkPlugins: Check = async (client, {purpose, plugins: names = []}) => {
@@ -238,7 +248,6 @@ const checks: readonly (readonly [Check, ExitName])[] = [
   [checkFeatures, 'unavailable'],
   [checkTag, 'noPermission'],
   [checkPermissions, 'noPermission'],
-  [checkNewVhosts, 'noPermission'],
   [checkPlugins, 'unavailable'],
   [checkStatistics, 'unavailable'],
   [checkNodes, 'unavailable'],

@@ -32,6 +32,19 @@ export class Shutdown {
   }
 
   /**
+   * Like `addHook`, for a function that runs after all hooks, which may need what it releases. It does not keep `defer` from
+   * letting its work finish.
+   */
+  addFinalHook(finalHook: ShutdownHook): () => void {
+    return this.#termination.add({finalHook})
+  }
+
+  /** Never resolves once the final hooks have started, so that an interrupted command does not go on meanwhile. */
+  async stopIfTerminating(): Promise<void> {
+    if (this.#termination.isFinal) await new Promise(() => {})
+  }
+
+  /**
    * Registers a function that releases a resource, such as a tunnel, when the command ends, and returns one that
    * unregisters it. It does not run after a terminating signal, because the hooks may still need the resource.
    */

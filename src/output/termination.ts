@@ -4,9 +4,10 @@ export const terminationSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 export type ShutdownHook = () => void | Promise<void>
 
-/** A command's part in the early end of the process. See `addHook`, `defer` and `withReport` of `Shutdown`. */
+/** A command's part in the early end of the process. See `addHook`, `addFinalHook`, `defer` and `withReport` of `Shutdown`. */
 interface Participant {
   hook?: ShutdownHook
+  finalHook?: ShutdownHook
   /** Set for work that the first signal lets finish: the sentence to print meanwhile. */
   deferralNotice?: string
   report?: ShutdownHook
@@ -26,6 +27,8 @@ export class Termination {
   readonly #printNotice: (notice: string) => void
   #phase: 'work' | 'hooks' | 'exit' = 'work'
   #isListening = false
+  /** Whether the final hooks have started. */
+  isFinal = false
 
   constructor(printNotice: (notice: string) => void) {
     this.#printNotice = printNotice
@@ -41,12 +44,16 @@ export class Termination {
     }
   }
 
-  /** Runs the hooks, and then `exit`. Does nothing while the hooks are running, since their first caller will exit. */
+  /** Runs the hooks, the final hooks and `exit`. Does nothing while hooks are running, since their first caller will exit. */
   exitAfterHooks(exit: () => void): void {
     if (this.#phase === 'hooks') return
-    const hooks = this.#phase === 'work' ? this.#list('hook') : []
-    if (hooks.length > 0) this.#phase = 'hooks'
-    runHooks(hooks, exit)
+    const run = (key: 'hook' | 'finalHook', next: () => void) => {
+      const hooks = this.#phase === 'exit' ? [] : this.#list(key)
+      if (hooks.length > 0) this.#phase = 'hooks'
+      this.isFinal ||= key === 'finalHook' && hooks.length > 0
+      runHooks(hooks, next)
+    }
+    run('hook', () => run('finalHook', exit))
   }
 
   /** Ends the process with a signal, after the hooks and the reports. Does not wait for hooks that are already running. */

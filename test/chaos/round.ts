@@ -3,8 +3,10 @@ import {once} from 'node:events'
 import {appendFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
+import {isTemporary} from '../../src/client/api/permissions/marker.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {restartShovelPlugins} from '../helpers/live/nodes.js'
+import {sendRequest} from '../helpers/live/requests.js'
 import {program} from '../helpers/paths.js'
 import {Application} from './application.js'
 import {diffDefinitions, type Outcome, readClaim} from './check.js'
@@ -48,6 +50,8 @@ export interface FaultReport {
   exitCodes: Outcome['exitCode'][]
 }
 
+const operator = {username: 'operator', password: 's3cret'}
+
 const runTimeoutMs = 600_000
 /** Longer than the TTL of a lease and than the statistics interval. */
 const checkTimeoutMs = 20_000
@@ -87,9 +91,17 @@ export class Round {
     )
   }
 
+  /** Returns rmqctl's URL of a node. In every other round, it logs in as an administrator without permissions. */
+  async urlOf(node: Broker): Promise<string> {
+    const url = new URL(await this.proxies.urlOf(node))
+    if (this.plan.round % 2 === 1) return url.href
+    await sendRequest(node, 'PUT', `/users/${operator.username}`, {password: operator.password, tags: 'administrator'})
+    return Object.assign(url, operator).href
+  }
+
   /** Returns the URLs at which rmqctl reaches the cluster. */
   listUrls = (): Promise<string[]> =>
-    Promise.all(this.plan.endpoints.map((index) => this.proxies.urlOf(this.testbed.node(index))))
+    Promise.all(this.plan.endpoints.map((index) => this.urlOf(this.testbed.node(index))))
 
   /** Appends the URLs of the cluster to a command line. */
   withUrls = async (...args: string[]): Promise<string[]> => [
@@ -134,6 +146,7 @@ export class Round {
   async #assertDone(step: Step, outcome: Outcome, label: string): Promise<Outcome> {
     if (outcome.exitCode === 0) await this.#check(`after ${label}`, step.checkDone)
     else this.problems.push(`${label} exited with ${outcome.exitCode}: ${outcome.output.trim().slice(-500)}`)
+    await this.#checkEntries(label, outcome)
     return outcome
   }
 
@@ -148,6 +161,7 @@ export class Round {
     if (claim === 'done') await this.#check(label, step.checkDone)
     if (claim === 'unchanged')
       for (const check of [checkSnapshot, step.checkUnchanged]) if (check) await this.#check(`${label} changed`, check)
+    if (outcome.exitCode !== null) await this.#checkEntries('the first run', outcome)
     if (claim === 'done' && step.startsOver) return outcome
     const second = await this.#runCuringShovels(step)
     this.report.exitCodes.push(second.exitCode)
@@ -261,6 +275,14 @@ export class Round {
   async #check(label: string, check: Check): Promise<void> {
     const timeoutMs = checkTimeoutMs + this.plan.publishRate * checkTimeoutPerRateMs
     for (const problem of await pollProblems(timeoutMs, check)) this.problems.push(`${label}: ${problem}`)
+  }
+
+  /** A run that ends by itself removes all temporary permissions, or else says that the broker did not let it. */
+  async #checkEntries(label: string, {output}: Outcome): Promise<void> {
+    if (output.includes('temporary permissions may be left')) return this.log(`${label} could not remove its entry`)
+    for (const broker of await this.#listClusters())
+      for (const {vhost} of (await sendRequest(broker, 'GET', '/permissions')).filter(isTemporary))
+        if (vhost === this.tested.vhost) this.problems.push(`${label} left temporary permissions on ${broker.node}`)
   }
 
   /** Returns a check that the definitions on all clusters are as they are now. */

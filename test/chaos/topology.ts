@@ -1,3 +1,4 @@
+import {isTemporary} from '../../src/client/api/permissions/marker.js'
 import {type ExchangeTopology, findLastingExchanges} from '../../src/model/lasting_exchanges.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {meetsMinVersion} from '../helpers/broker/versions.js'
@@ -102,7 +103,7 @@ export async function fetchDefinitions(broker: Broker, vhost: string, user: stri
     exchanges: exchanges.filter(({name}) => name !== '' && !name.startsWith('amq.') && !lasting.has(name)),
     bindings: bindings.filter(({source}) => source !== '' && !lasting.has(source)),
     policies: await listInVhost('/policies'),
-    permissions: await listInVhost('/permissions'),
+    permissions: (await listInVhost('/permissions')).filter((grant: object) => !isTemporary(grant)),
     topic_permissions: await listInVhost('/topic-permissions'),
     users: limits.filter((item) => item.user === user).map(({value}) => ({name: user, limits: value})),
   }

@@ -6,6 +6,7 @@ import {
   management,
   mockMissingQueue,
   mockOverview,
+  mockOwnEntry,
   mockWhoami,
   notFound,
   specialChars,
@@ -59,11 +60,11 @@ describe('delete_queue', () => {
   it('names the missing permission if only the deletion is refused', async () => {
     mockQueue()
     remove().reply(401, {error: 'not_authorised', reason: 'Access refused.'})
-    management().get('/api/permissions/orders/guest').reply(404, {error: 'Object Not Found'})
+    mockOwnEntry({read: '.*'})
     mockWhoami(['administrator'])
     const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(77)
-    expect(stderr).toContain("set_permissions -p orders guest '.*' '.*' '.*'\n")
+    expect(stderr).toContain("set_permissions -p orders guest '^(q)$' '^$' '.*'\n")
   })
 
   for (const [options, stdout] of Object.entries({
@@ -147,7 +148,6 @@ describe('delete_queue', () => {
   it("prints the broker's error for a quorum queue with a condition, as rabbitmqctl", async () => {
     const reason =
       "cannot delete queue 'q' in vhost 'orders'. queue.delete operations with if-empty flag set are not supported by quorum queues"
-    management().get('/api/permissions/orders/guest').reply(200, {configure: '.*', write: '.*', read: '.*'})
     mockQueue({type: 'quorum'})
     check().reply(200, {...running, type: 'quorum'})
     refused(reason, {'if-empty': 'true'})

@@ -284,7 +284,7 @@ describe('doctor', () => {
       'vhost ok',
       /only administrators can see permissions/,
     ],
-    ['no permission', {permissions: []}, 0, 'vhost warning', /^no permissions in "\/"$/],
+    ['no permission', {permissions: []}, 0, 'vhost ok', /rmqctl sets temporary permissions there/],
   ]
   it.each(responses)('reports %s', async (_name, extra, exitCode, status, expectedText) => {
     const outcome = await doctor('--url', await serve(extra), ...(extra.requested ? ['--vhost', extra.requested] : []))
@@ -294,9 +294,9 @@ describe('doctor', () => {
   })
 
   it('does not deny the warning of a check in its verdict', async () => {
-    const args = ['doctor', '--url', await serve({permissions: []})]
+    const args = ['doctor', '--url', await serve({aheadMs: 600_000})]
     const {stdout} = await runInSharedProcess({program: 'rmqctl', args, env: {HOME: '/nonexistent'}})
-    expect(stdout).toMatch(/no permissions in "\/".*\nNo other problems found\.\n$/s)
+    expect(stdout).toMatch(/ahead of this machine.*\nNo other problems found\.\n$/s)
   })
 })
 

@@ -139,7 +139,10 @@ describe('federation_status', () => {
   }
 
   it.each([
-    [['/', 'a'], "Note: the list omits vhost 'a': grant user 'guest' access with set_permissions.\n"],
+    [
+      ['/', 'a'],
+      "Error: the list omits vhost 'a', in which user 'guest' has no permissions.\nAn entry without rights is enough. To set it as an administrator, run: rmqctl set_permissions -p a guest '^$' '^$' '^$'\n",
+    ],
     [['/'], ''],
   ])('tells a monitoring user of / what the list omits of %j', async (names, stderr) => {
     mockOverview()
@@ -156,6 +159,6 @@ describe('federation_status', () => {
       .get('/api/exchanges')
       .query(true)
       .reply(200, [{vhost: '/'}])
-    expect(await run('-q', 'federation_status')).toMatchObject({exitCode: 0, stderr})
+    expect(await run('-q', 'federation_status')).toMatchObject({exitCode: stderr ? 3 : 0, stderr})
   })
 })

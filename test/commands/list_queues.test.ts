@@ -4,7 +4,7 @@ import {availabilityFields} from '../../src/model/queue_counts.js'
 import {testList} from '../helpers/base_commands.js'
 import {useFakeClock} from '../helpers/clock.js'
 import {
-  grantAdvice,
+  fullGrantAdvice,
   hiddenVhostError,
   management,
   mockDisabledStatistics,
@@ -380,11 +380,7 @@ describe('list_queues', () => {
   })
 
   for (const [vhosts, exitCode, stderr] of [
-    [
-      ['orders'],
-      77,
-      `Error: user 'guest' has no access to virtual host 'orders'.\n${grantAdvice(' as an administrator')}`,
-    ],
+    [['orders'], 77, `Error: user 'guest' has no access to virtual host 'orders'.\n${fullGrantAdvice}`],
     [['invoices'], 0, "Virtual host 'orders' does not exist\n"],
   ] as const) {
     it(`looks for the vhost in the list ${vhosts[0]} for a user with the monitoring tag`, async () => {

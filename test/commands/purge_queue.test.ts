@@ -7,11 +7,12 @@ import {
   management,
   mockMissingQueue,
   mockOverview,
+  mockOwnEntry,
   mockWhoami,
   notFound,
   specialChars,
 } from '../helpers/management.js'
-import {run, runAs} from '../helpers/run.js'
+import {run} from '../helpers/run.js'
 
 const purge = (vhost = 'orders', name = 'q') => management().delete(`/api/queues/${vhost}/${name}/contents`)
 const banner = "Purging queue 'q' in vhost 'orders' ...\n"
@@ -26,11 +27,11 @@ describe('purge_queue', () => {
   })
 
   it.each([
-    ['^billing', grantAdvice()],
+    ['^billing', grantAdvice("'.*' '.*' '^billing|^(q)$'")],
     ['.*', ''],
   ])('suggests permissions only if they could cure a refusal: the read pattern is %s', async (read, advice) => {
     purge('orders').reply(401, {error: 'not_authorised', reason: 'Access refused.'})
-    management().get('/api/permissions/orders/guest').reply(200, {configure: '.*', write: '.*', read})
+    mockOwnEntry({configure: '.*', write: '.*', read})
     mockWhoami(['administrator'])
     const outcome = await run('purge_queue', '-p', 'orders', 'q')
     expect([outcome.exitCode, outcome.stderr.split('Access refused.\n')[1]]).toEqual([77, advice])
@@ -38,11 +39,11 @@ describe('purge_queue', () => {
 
   it('quotes names for the shell in its advice', async () => {
     purge("it's%20%24").reply(401, {error: 'not_authorised', reason: 'Access refused.'})
-    management().get("/api/permissions/it's%20%24/guest").reply(404, {error: 'Object Not Found'})
+    mockOwnEntry({}, "it's%20%24")
     mockWhoami(['administrator'])
     const {exitCode, stderr} = await run('purge_queue', '-p', "it's $", 'q')
     expect(exitCode).toBe(77)
-    expect(stderr).toContain(`set_permissions -p 'it'\\''s $' guest '.*' '.*' '.*'\n`)
+    expect(stderr).toContain(`set_permissions -p 'it'\\''s $' guest '^$' '^$' '^(q)$'\n`)
   })
 
   it('does not advise set_permissions to a user of another backend', async () => {
@@ -52,36 +53,6 @@ describe('purge_queue', () => {
       .reply(200, {name: 'ada', tags: ['management'], is_internal_user: false})
     const {stderr} = await run(...argv)
     expect(stderr).toMatch(/\nGive user 'ada' permissions in vhost 'orders' in its authorisation backend, .*\n$/)
-  })
-
-  it.each([
-    ['a user of another backend', {}, {tags: ['administrator'], is_internal_user: false}],
-    ['a token, whose name an internal user may have too', {RMQCTL_TOKEN: 's3cret'}, {tags: ['administrator']}],
-    ['a user without the administrator tag', {}, {tags: ['policymaker']}],
-  ])('grants no temporary permissions in compatibility mode to %s', async (_, env, user) => {
-    management()
-      .get('/api/whoami')
-      .reply(200, {name: 'guest', ...user})
-    purge().reply(204)
-    expect(await runAs('rabbitmqctl', env, ...argv)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
-  })
-
-  it('grants an administrator the right to read the queue for a moment in compatibility mode', async () => {
-    const path = '/api/permissions/orders/guest'
-    const entry = {}
-    management().get(path).twice().reply(404, notFound)
-    management()
-      .put(path, (body) => Boolean(Object.assign(entry, body)))
-      .matchHeader('if-none-match', '*')
-      .reply(201)
-    purge().reply(204)
-    management()
-      .get(path)
-      .reply(() => [200, entry])
-      .delete(path)
-      .reply(204)
-    expect(await runAs('rabbitmqctl', {}, ...argv)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
-    expect(entry).toEqual({configure: '', write: '', read: expect.stringMatching(/^\(\?#rmqctl-temporary-\w+\)\^q\$$/)})
   })
 
   it('gives no such advice if the password is wrong', async () => {

@@ -5,7 +5,7 @@ import {
   grantAdvice,
   management,
   mockOverview,
-  mockWhoami,
+  mockUnwritableEntry,
   notFound,
   origin,
   specialChars,
@@ -56,12 +56,20 @@ describe('restart_shovel', () => {
     mockOverview()
     restart().reply(404, notFound)
     parameter().reply(200, {})
-    mockWhoami(['administrator'])
+    mockUnwritableEntry()
     expect(await run(...argv)).toEqual({
       exitCode: 69,
       stdout: banner,
       stderr: `Error: the state of shovel 's' is not visible: either it failed to start, or user 'guest' has no permissions in its virtual host.\n${grantAdvice()}`,
     })
+  })
+
+  it('says that a shovel has not started if the user could see its state', async () => {
+    mockOverview()
+    restart().reply(404, notFound)
+    parameter().reply(200, {})
+    const stderr = "Error: shovel 's' runs on no node: delete it and declare it again.\n"
+    expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr})
   })
 
   it('fails for a node that is not running', async () => {

@@ -1,6 +1,14 @@
 import {describe, expect, it} from 'vitest'
 
-import {grantAdvice, management, mockOverview, mockWhoami, notFound, origin} from '../helpers/management.js'
+import {
+  grantAdvice,
+  management,
+  mockOverview,
+  mockUnwritableEntry,
+  mockWhoami,
+  notFound,
+  origin,
+} from '../helpers/management.js'
 import {run, runAs, withStreams} from '../helpers/run.js'
 
 const get = () => management().get('/api/shovels')
@@ -38,28 +46,18 @@ const terminated = {
   reason: '{"no"}',
 }
 
-/** The user is an administrator with permissions on the first virtual hosts, of all that exist. */
-function allowVhosts(granted: string[], all: string[] = ['/']) {
-  mockWhoami(['administrator'])
+/** The virtual host `orders` has a shovel, and the administrator cannot get an entry there. */
+function hideShovel(path = '/api/parameters/shovel') {
   management()
-    .get('/api/users/guest/permissions')
-    .reply(
-      200,
-      granted.map((vhost) => ({vhost})),
-    )
-  management()
-    .get('/api/vhosts')
-    .query({columns: 'name', disable_stats: 'true'})
-    .reply(
-      200,
-      all.map((name) => ({name})),
-    )
+    .get(path)
+    .query(true)
+    .reply(200, [{vhost: 'orders', name: 's'}])
+  mockUnwritableEntry()
 }
 
 function arrange(shovels: object[], version = '4.3.6') {
   mockOverview(version)
   get().reply(200, shovels)
-  allowVhosts(['/'])
 }
 
 const startingRow = '\t2026-11-22 14:00:00\tb\t\tstarting\t\tdynamic\t/\n'
@@ -165,26 +163,31 @@ describe('shovel_status', () => {
     ])
   })
 
-  it('reports which shovels are hidden, also to an administrator', async () => {
+  it('exits with 3 if an administrator cannot get the entry that shows a shovel', async () => {
     mockOverview()
     get().reply(200, [starting])
-    allowVhosts(['/'], ['/', 'a', 'b "ä"'])
+    hideShovel()
     expect(await run('-s', 'shovel_status')).toEqual({
-      exitCode: 0,
+      exitCode: 3,
       stdout: startingRow,
-      stderr: `Note: the list omits vhosts 'a' and 'b "ä"': grant user 'guest' access with set_permissions.\n`,
+      stderr: expect.stringMatching(
+        /^Error: the list omits vhost 'orders', .*\n.* -p orders guest '\^\$' '\^\$' '\^\$'\n$/,
+      ),
     })
   })
 
   it("prefers the node's tool if shovels are hidden", async () => {
     mockOverview()
     get().reply(200, [])
-    allowVhosts(['/'], ['/', 'a'])
+    hideShovel()
     expect((await run('shovel_status', '--via', '/no/such/program')).stderr).toContain('there is no such program')
   })
 
   it.each([
-    [['/', 'a'], "Note: the list omits vhost 'a': grant user 'guest' access with set_permissions.\n"],
+    [
+      ['/', 'a'],
+      "Error: the list omits vhost 'a', in which user 'guest' has no permissions.\nAn entry without rights is enough. To set it as an administrator, run: rmqctl set_permissions -p a guest '^$' '^$' '^$'\n",
+    ],
     [['/'], ''],
   ])('tells a monitoring user of / what the list omits of %j', async (names, stderr) => {
     mockOverview()
@@ -201,7 +204,7 @@ describe('shovel_status', () => {
       .get('/api/exchanges')
       .query(true)
       .reply(200, [{vhost: '/'}])
-    expect(await run('-q', 'shovel_status')).toMatchObject({exitCode: 0, stderr})
+    expect(await run('-q', 'shovel_status')).toMatchObject({exitCode: stderr ? 3 : 0, stderr})
   })
 
   it('reports which plugin is disabled', async () => {
@@ -234,14 +237,12 @@ describe('shovel_status', () => {
     expect(await run('diagnostics', 'shovel_status')).toMatchObject({exitCode: 0, stdout: banner})
   })
 
-  it('refuses a virtual host in which an administrator has no permissions', async () => {
+  it('refuses a virtual host in which an administrator cannot get an entry', async () => {
     mockOverview()
     mockWhoami(['administrator'])
     const api = management().get('/api/shovels/orders').reply(200, [])
     api.get('/api/exchanges/orders/amq.default').query(true).reply(200, {name: ''})
-    api.get('/api/permissions/orders/guest').reply(404, notFound)
-    api.get('/api/users/guest').query(true).reply(200, {name: 'guest'})
-    api.get('/api/vhosts/orders').query(true).reply(200, {name: 'orders'})
+    hideShovel('/api/parameters/shovel/orders')
     expect(await run('shovel_status', '-p', 'orders')).toMatchObject({
       exitCode: 77,
       stderr: `Error: user 'guest' has no access to virtual host 'orders'.\n${grantAdvice()}`,

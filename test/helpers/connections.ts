@@ -50,7 +50,7 @@ export function useConnections() {
     overrides: SettingsOverrides = {},
     limits: Partial<ConnectionLimits> = {},
   ): HttpClient {
-    const client = connect(createTestContext().io, createSettings(url, overrides), limits)
+    const client = connect(createTestContext(), createSettings(url, overrides), limits)
     clients.push(client)
     return client
   }

@@ -35,6 +35,8 @@ export function deriveResponse(bodies: Record<string, unknown>, pathname: string
       return one(select(`queues/${segments[0]}`, {name: second}))
     case 'bindings 5':
       return [200, select(`exchanges/${segments[0]}/${segments[2]}/bindings/source`, {destination: fifth})]
+    case 'shovels 1':
+      return [200, select('shovels', {vhost: first})]
     case 'parameters 1':
     case 'parameters 2':
       return [200, select('parameters', {component: first, vhost: second})]

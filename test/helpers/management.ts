@@ -147,9 +147,29 @@ export function mockMissingQueue(vhost: string, name: string, vhostStatus = 200)
       .reply(vhostStatus, vhostStatus === 200 ? body : notFound)
 }
 
-/** The last line of a refusal for a missing permission in the virtual host `orders`. */
-export const grantAdvice = (role = '') =>
-  `To grant all permissions in the virtual host${role}, run: rmqctl set_permissions -p orders guest '.*' '.*' '.*'\n`
+/** Mocks the entry of `guest` in a virtual host, however often it is read. */
+export const mockOwnEntry = (patterns: object, segment = 'orders') =>
+  management()
+    .persist()
+    .get(`/api/permissions/${segment}/guest`)
+    .reply(200, {configure: '^$', write: '^$', read: '^$', ...patterns})
+
+/** Mocks a gateway that refuses to set the missing entry of `guest` in a virtual host. */
+export const mockUnwritableEntry = (segment = 'orders') =>
+  management()
+    .persist()
+    .get(`/api/permissions/${segment}/guest`)
+    .reply(404, notFound)
+    .put(`/api/permissions/${segment}/guest`)
+    .reply(403)
+
+/** The last line of a refusal for an administrator's missing permission in the virtual host `orders`. */
+export const grantAdvice = (patterns = "'^$' '^$' '^$'") =>
+  `To grant the permissions that this needs, run: rmqctl set_permissions -p orders guest ${patterns}\n`
+
+/** The same for any other user. */
+export const fullGrantAdvice =
+  "To grant all permissions in the virtual host as an administrator, run: rmqctl set_permissions -p orders guest '.*' '.*' '.*'\n"
 
 /** The error for a user without the monitoring tag who has no permissions in the virtual host `orders`. */
-export const hiddenVhostError = `Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n${grantAdvice(' as an administrator')}`
+export const hiddenVhostError = `Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n${fullGrantAdvice}`

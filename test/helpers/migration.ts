@@ -42,6 +42,7 @@ export function mockClusters(responses: Record<'blue' | 'green', Record<string, 
         exchange_types: [],
         listeners: [{node: `rabbit@${name}`, protocol: 'amqp', port: 5672}],
       },
+      '/api/permissions/%2F/guest': {vhost: '/', user: 'guest', configure: '.*', write: '.*', read: '.*'},
       '/api/extensions': [{javascript: 'shovel.js'}],
       '/api/exchanges': [{vhost: '/', name: 'rmqctl-migrate-marker', type: 'fanout'}],
       ...overrides,
@@ -60,7 +61,8 @@ function replyFrom(bodies: Record<string, unknown>, method: string, url: URL): F
   if (pathname === '/api/config/effective') return [200, Buffer.from(String(bodies[pathname] ?? '[]'))]
   if (pathname === '/api/channels/none') return [404, {error: 'Object Not Found', reason: 'Not Found'}]
   if (pathname.startsWith('/api/definitions/')) return [200, {}]
-  const [status, body] = pathname in bodies ? [200, bodies[pathname]] : (deriveResponse(bodies, pathname) ?? [200, []])
+  const [status, body] =
+    bodies[pathname] !== undefined ? [200, bodies[pathname]] : (deriveResponse(bodies, pathname) ?? [200, []])
   return [status, searchParams.has('page') ? {items: body, page_count: 1} : (body as object)]
 }
 

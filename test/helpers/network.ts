@@ -84,6 +84,8 @@ const healthyBroker: [path: string | RegExp, query: Record<string, string>, body
   ],
   ['/nodes', {columns: 'name,uptime'}, [{name: 'rabbit@one', uptime: 60_000}]],
   ['/whoami', {}, {name: 'guest', tags: ['administrator']}],
+  [/\/permissions\/[^/]+\/guest$/, {}, {configure: '.*', write: '.*', read: '.*'}],
+  [/\/parameters\/shovel(\/[^/]+)?$/, {columns: 'vhost,name'}, []],
   ['/channels/none', {}, {error: 'Object Not Found', reason: 'Not Found'}, 404],
   ['/overview', {columns: 'object_totals', disable_stats: 'true'}, {object_totals: {queues: 0, exchanges: 7}}],
   ['/nodes', {columns: 'running,applications.name,applications.version'}, []],

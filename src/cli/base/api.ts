@@ -2,6 +2,7 @@ import type {Command} from '@oclif/core/command'
 import * as nodes from '../../client/api/nodes/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {DryRunEnd} from '../../client/http/guards.js'
+import type {Need} from '../../client/http/needs.js'
 import {type ConnectionLimits, isLoopback} from '../../client/http/options.js'
 import {resolveSettings, type Settings, type TargetNode} from '../../config/resolve.js'
 import {ignoreError, ToolError, UsageError} from '../../lib/errors.js'
@@ -26,6 +27,8 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   static override singleClusterReason: string | undefined = undefined
   /** The read command to suggest if the outcome of a write is unknown, such as `list_users`. */
   static verifyWith?: string
+  /** Whether a killed run may have to be repeated. */
+  static hasSeveralSteps = false
   /** Whether the command acts on one node. `flags.node` then names that node for the banner, also without -n. */
   static actsOnNode = false
   /** Whether the command always acts on all virtual hosts, and so rejects --vhost. */
@@ -50,6 +53,11 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   get client(): HttpClient {
     return this.connection.client
+  }
+
+  /** The permissions that the steps of a command need, so that a refusal of one can suggest them all. */
+  get needs(): readonly Need[] {
+    return []
   }
 
   /** Override this if the limits depend on the flags. */
@@ -120,8 +128,9 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   protected override async prepare(): Promise<void> {
     const {vhost, node, timeout = this.statics.defaultTimeout} = this.connection.settings
     this.flags = {...this.flags, vhost, node: node?.name, timeout}
-    this.connection.settings = {...this.connection.settings, isDryRun: this.isDryRun}
-    this.connection.open(this.io, timeout, this.limits)
+    const mayResume = this.statics.hasSeveralSteps && this.statics.effect === 'write'
+    this.connection.settings = {...this.connection.settings, isDryRun: this.isDryRun, mayResume}
+    this.connection.open(this.context, timeout, this.limits)
     if (!this.connection.isShared) this.reportInterruption()
     // A dry run of RabbitMQ's CLI tools does not contact the node.
     const isOffline = this.isDryRun && this.invocation.tool.isCompatibilityMode

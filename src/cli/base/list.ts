@@ -11,7 +11,7 @@ import {type Columns, toRow} from '../../output/columns.js'
 import type {Context} from '../../output/context.js'
 import type {ListPart} from '../../output/formatters/formatter.js'
 import {type FormatterName, loadFormatter} from '../../output/formatters/index.js'
-import {listInAllVhosts} from '../lists/all_vhosts.js'
+import {assertComplete, listInAllVhosts} from '../lists/all_vhosts.js'
 import {explainEmptyList} from '../lists/empty_list.js'
 import {type ListFlags, ListQuery} from '../lists/list_query.js'
 import type {Effect} from '../parser/command_class.js'
@@ -101,6 +101,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   protected query!: ListQuery
   /** Set by a list that has the -V flag. */
   protected readonly columnSets?: PluginColumnSets
+  #omittedVhosts: string[] = []
   #printedColumns: string[] = []
 
   protected override get statics() {
@@ -167,6 +168,15 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   }
 
   protected override async work(): Promise<void> {
+    await this.#printList()
+    await assertComplete(this.client, this.#omittedVhosts).catch((error) => {
+      // A watch has no exit code to report it with.
+      if (this.flags.watch === undefined) throw error
+      this.warn(error.message)
+    })
+  }
+
+  async #printList(): Promise<void> {
     const {query, printer, statics} = this
     const {columns, requestedColumns} = query
     const chosen = await this.chooseColumns(requestedColumns)
@@ -242,7 +252,8 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   async *#fetchBatches(fields: string[]): AsyncGenerator<R[]> {
     const list = (vhost: string | undefined) => this.items(fields, vhost)
     if (!this.query.isAllVhosts) return yield this.collected ?? (await list(this.flags.vhost))
-    yield* listInAllVhosts(this, {list, growsWithTopology: this.statics.growsWithTopology})
+    const onOmitted = (vhosts: string[]) => (this.#omittedVhosts = vhosts)
+    yield* listInAllVhosts(this.client, {list, growsWithTopology: this.statics.growsWithTopology, onOmitted})
   }
 
   protected row(names: readonly string[], item: R): Row {

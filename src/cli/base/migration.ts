@@ -7,7 +7,7 @@ import {resolveDestination} from '../../config/clusters.js'
 import type {Settings} from '../../config/resolve.js'
 import {formatList} from '../../lib/text.js'
 import {keyOf} from '../../model/topology.js'
-import {queue, user, vhost as vhosts} from '../../operations/definitions/kinds/index.js'
+import {user, vhost as vhosts} from '../../operations/definitions/kinds/index.js'
 import {describeItemWithVhost} from '../../operations/definitions/load/naming.js'
 import {toDesiredState} from '../../operations/definitions/load/reader.js'
 import {compareWithBroker} from '../../operations/definitions/plan/comparison.js'
@@ -16,7 +16,7 @@ import type {Change} from '../../operations/definitions/plan/plan.js'
 import {assertSourceVhost} from '../../operations/definitions/plan/readable_kinds.js'
 import {OldCluster} from '../../operations/migrate/clusters.js'
 import {translateDefinitions} from '../../operations/migrate/definitions.js'
-import {assertShovelsVisible, type MigrationStep, preflightMigration} from '../../operations/migrate/requirements.js'
+import {type MigrationStep, preflightMigration} from '../../operations/migrate/requirements.js'
 import {fetchStoredLinks, type StoredLinks} from '../../operations/migrate/stored_links.js'
 import type {ResourceRef} from '../../operations/state/counts.js'
 import {PartitionGuard, withFinalPartitionCheck} from '../../operations/state/partitions.js'
@@ -41,13 +41,14 @@ export const queueTypeFlag = {
 /** The base of the `migrate` commands. `client` connects to the new cluster, which stores the migration's state. */
 export abstract class MigrationCommand<T extends typeof Command> extends ApiCommand<T> {
   static override isExtension = true
+  static override hasSeveralSteps = true
   static override state = 'beta'
   static override exits = planExits
   static override limits = {idleMs: 0}
   static override singleClusterReason = 'it uses --from and --to to select clusters'
   static override section = 'Definitions'
   static override guides = ['blue-green-upgrade']
-  static override access = 'the administrator tag on both clusters, and permissions in the virtual hosts'
+  static override access = 'the administrator tag on both clusters'
 
   declare protected flags: ApiFlags<T> & InferredFlags<typeof clusterFlags & typeof queueTypeFlag>
   protected old!: OldCluster
@@ -75,7 +76,8 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   protected override async prepare() {
     await super.prepare()
     const flags = {...this.flags, vhost: undefined, node: undefined}
-    this.old = await OldCluster.connect(this.context, this.flags.from, flags, this.isDryRun)
+    const {isDryRun = false, mayResume = false} = this.connection.settings
+    this.old = await OldCluster.connect(this.context, this.flags.from, flags, {isDryRun, mayResume})
   }
 
   /** What this step of the migration needs from the clusters. */
@@ -164,12 +166,6 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
       {...options, isExcluded, findMigratedQueue},
     )
     const differences = comparison.excludedChanges.map(formatExclusionNote)
-    if (this.step.createsQueues) {
-      const linkedVhosts = [...desired.present.values()].flatMap(({kind, item}) =>
-        kind === queue ? String(item.vhost) : [],
-      )
-      await assertShovelsVisible(this.client, linkedVhosts, comparison.plan.changes)
-    }
     return {...comparison, notes: [...comparison.notes, ...differences], closingNotes: [...leftBehind, ...differences]}
   }
 }

@@ -56,7 +56,7 @@ async function createSource(
 ): Promise<NameSource> {
   const settings = await resolveSettings(flags, context, true)
   const request = async () => {
-    const client = connect(context.io, {...settings, retries: 0, timeout: getTimeoutMs() / 1000})
+    const client = connect(context, {...settings, retries: 0, timeout: getTimeoutMs() / 1000})
     // Closing is not awaited: an unresponsive broker would keep the socket open for too long.
     return listNames(client, kind, settings.vhost, prefix).finally(() => void client.close())
   }

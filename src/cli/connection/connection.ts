@@ -54,13 +54,13 @@ export class Connection {
    * @param timeout in seconds; 0 and `undefined` mean no deadline
    * @param limits if any is set, the client does not reuse the sockets of an enclosing command
    */
-  open(io: Io, timeout: number | undefined, limits: Partial<ConnectionLimits>): void {
+  open(context: Context, timeout: number | undefined, limits: Partial<ConnectionLimits>): void {
     const {timeout: _, ...withoutTimeout} = this.settings
     const settings = timeout ? {...withoutTimeout, timeout} : withoutTimeout
     this.client =
       this.#sharedClient && Object.keys(limits).length === 0
-        ? this.#sharedClient.withOptions({...settings, hooks: createHooks(io, settings)})
-        : connect(io, settings, limits)
+        ? this.#sharedClient.withOptions({...settings, hooks: createHooks(context.io, settings)})
+        : connect(context, settings, limits)
   }
 
   /**

@@ -21,7 +21,7 @@ async function withConnection<T>(
   task: (connection: Connection) => Promise<T>,
 ) {
   const connection = new Connection(await resolveSettings(flags, context))
-  connection.open(context.io, connection.settings.timeout ?? defaultTimeout, {})
+  connection.open(context, connection.settings.timeout ?? defaultTimeout, {})
   return task(connection).finally(() => connection.close())
 }
 

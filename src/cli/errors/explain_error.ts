@@ -3,6 +3,7 @@ import {withNameSuggestion} from '../../client/api/vhosts/access.js'
 import {isNotFound, NodeNotRunning, VhostNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {MissingPermission} from '../../client/http/missing_permission.js'
+import type {Need} from '../../client/http/needs.js'
 import {formatRetryAdvice} from '../../client/http/unknown_outcomes.js'
 import {
   BrokerError,
@@ -23,7 +24,7 @@ import type {CommandInvocation} from '../parser/invocation.js'
 import type {ErrorTexts} from './error_texts.js'
 
 interface ErrorContext {
-  command: ConnectedCommand & {node: CommandNode; invocation: CommandInvocation}
+  command: ConnectedCommand & {node: CommandNode; invocation: CommandInvocation; needs?: readonly Need[]}
   errorTexts: ErrorTexts
   verifyWith: string | undefined
   timeoutError: () => ToolError
@@ -64,7 +65,10 @@ async function convertError(error: Error, context: ErrorContext): Promise<Error>
   return suggestsVhost ? withNameSuggestion(client, error.subject, converted) : converted
 }
 
-async function withGrantAdvice(error: ToolError, {client, invocation}: ErrorContext['command']): Promise<ToolError> {
+async function withGrantAdvice(
+  error: ToolError,
+  {client, invocation, needs}: ErrorContext['command'],
+): Promise<ToolError> {
   const missing = MissingPermission.findInCauses(error)
   if (missing?.url !== client.url) return error
   if (error.denial === 'tagOrPermission' && (await findDenial(client, error)) === undefined) return error
@@ -73,7 +77,7 @@ async function withGrantAdvice(error: ToolError, {client, invocation}: ErrorCont
   const [message = '', ...notes] = error.lines
   if (missing.vhost === '/' && omitsVhost && !invocation.tool.isCompatibilityMode)
     notes.push("The command used the default virtual host '/'. Select yours with --vhost NAME.")
-  notes.push(...((await listRemedies(client, missing).catch(ignoreError(ToolError))) ?? []))
+  notes.push(...((await listRemedies(client, missing, needs).catch(ignoreError(ToolError))) ?? []))
   return new ToolError(message, error.exit, {cause: error, layout: error.layout, notes})
 }
 

@@ -1,6 +1,7 @@
 import {UsageError} from '../../lib/errors.js'
 import {findCatchAllProblem} from '../../lib/patterns.js'
 import {findClosestMatch} from '../../lib/suggestion.js'
+import {accessRules} from '../../operations/diagnostics/access.js'
 import type {IgnoreTest} from '../../operations/diagnostics/finding.js'
 import {healthRules} from '../../operations/diagnostics/health/index.js'
 import {interruptionRules} from '../../operations/replace/interrupted.js'
@@ -8,7 +9,7 @@ import {compilePattern} from '../views/conditions.js'
 
 /** The connectivity checks of `doctor` that `--ignore` accepts: those that can end with a warning. */
 const checkNames = ['config', 'tcp', 'tls', 'chain', 'hostname', 'expiry', 'version', 'clock', 'vhost']
-const ruleNames = [...healthRules, ...Object.values(interruptionRules)].map(({name}) => name)
+const ruleNames = [...healthRules, ...Object.values({...interruptionRules, ...accessRules})].map(({name}) => name)
 
 /** Parses the values of `doctor --ignore RULE[:PATTERN]`. @throws UsageError */
 export function parseIgnoredRules(values: readonly string[]): IgnoreTest {

@@ -1,7 +1,8 @@
 import * as Flags from '@oclif/core/flags'
 import type {InferredFlags, OptionFlag} from '@oclif/core/interfaces'
 
-import {parseUri, toLocalUri} from '../../client/api/shovels.js'
+import {toLocalUri} from '../../client/api/shovels.js'
+import {parseUri} from '../../lib/amqp_uri.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {type Json, type JsonObject, omitUndefined} from '../../lib/json.js'
 import {shellQuote} from '../../lib/shell_quote.js'

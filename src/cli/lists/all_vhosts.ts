@@ -1,35 +1,35 @@
 import * as overview from '../../client/api/overview.js'
-import {findPermittedVhosts, hasAccess, listAccessibleVhosts} from '../../client/api/session/access.js'
+import {noRights} from '../../client/api/permissions/grant.js'
+import {hasAccess, listAccessibleVhosts} from '../../client/api/session/access.js'
 import * as session from '../../client/api/session/index.js'
 import * as vhosts from '../../client/api/vhosts/index.js'
 import {VhostNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {isAddressable} from '../../client/http/path.js'
 import {compareBytes} from '../../lib/byte_order.js'
-import {ignoreError, isAccessDenied, ResponseOverdue, TooLarge, type ToolError} from '../../lib/errors.js'
+import {ignoreError, isAccessDenied, ResponseOverdue, TooLarge, ToolError} from '../../lib/errors.js'
 import {mapInOrder} from '../../lib/parallel.js'
 import {formatList, selectPlural} from '../../lib/text.js'
-import type {Io} from '../../output/io.js'
-import type {ConnectedCommand} from '../connection/connected_command.js'
 
 interface VhostList<R> {
   /** For `undefined`, this lists the objects of all virtual hosts, each with a `vhost` field. */
   list(vhost: string | undefined): Promise<R[]>
   /** Whether the list grows with the number of queues or exchanges. If so, a large cluster is read one virtual host at a time. */
   growsWithTopology: boolean
+  /** Receives the virtual hosts that the user can see but not access, as with the monitoring tag. */
+  onOmitted(vhosts: string[]): void
 }
 
 /**
  * Fetches the objects of a list for --all-vhosts, each with a `vhost` field. It reads each virtual host separately if
- * the cluster is large, or if a response is too large or overdue. Virtual hosts that the user can see but not access,
- * as with the monitoring tag, are skipped with a note.
+ * the cluster is large, or if a response is too large or overdue.
  *
  * @returns one batch of all objects, or one for each virtual host, in byte order of their names
  * @throws ToolError (77) if the user can see virtual hosts, but can access none of them
  */
 export async function* listInAllVhosts<R extends object>(
-  {client, io}: ConnectedCommand,
-  {list, growsWithTopology}: VhostList<R>,
+  client: HttpClient,
+  {list, growsWithTopology, onOmitted}: VhostList<R>,
 ): AsyncGenerator<R[]> {
   const [names, user, isLarge] = await Promise.all([
     vhosts.listNames(client),
@@ -54,26 +54,23 @@ export async function* listInAllVhosts<R extends object>(
   }
   const [firstRefusal] = reader.refusals.values()
   if (hidden.length === names.length && firstRefusal) throw firstRefusal
-  warnOfOmittedVhosts(io, user.name, hidden)
+  onOmitted(hidden)
 }
 
-/** Warns that a list is incomplete, unless `hidden` is empty. */
-export function warnOfOmittedVhosts(io: Io, username: string, hidden: readonly string[]): void {
-  if (hidden.length === 0) return
-  const quoted = hidden.map((name) => `'${name}'`)
-  io.warn(
-    `Note: the list omits ${selectPlural(hidden, 'vhost')} ${formatList(quoted, 10)}: grant user '${username}' access with set_permissions.`,
+/** Call this after printing a list that omits the virtual hosts in `hidden`. @throws ToolError (3) if there are any */
+export async function assertComplete(client: HttpClient, hidden: readonly string[]): Promise<void> {
+  const [first] = hidden
+  if (first === undefined) return
+  const {name} = await session.whoami(client)
+  const quoted = hidden.map((vhost) => `'${vhost}'`)
+  const advice = (await session.isExternal(client))
+    ? await session.describeGrant(client, first)
+    : `An entry without rights is enough. To set ${hidden.length > 1 ? 'the first' : 'it'} as an administrator, run: rmqctl ${session.formatGrantCommand(client, first, name, noRights)}`
+  throw new ToolError(
+    `the list omits ${selectPlural(hidden, 'vhost')} ${formatList(quoted, 10)}, in which user '${name}' has no permissions.`,
+    'partial',
+    {notes: [advice]},
   )
-}
-
-/** Warns if the user lacks permissions in a virtual host, whose shovels and federation links the API then omits. */
-export async function warnOfHiddenLinks({client, io}: ConnectedCommand, onlyVhost: string | undefined): Promise<void> {
-  const [user, names] = await Promise.all([session.whoami(client), vhosts.listNames(client)])
-  const permitted = await findPermittedVhosts(client, names)
-  if (!permitted)
-    return io.warn(`Note: the list omits any virtual host in which user '${user.name}' has no permissions.`)
-  const hidden = names.filter((name) => (onlyVhost ?? name) === name && !permitted.has(name))
-  warnOfOmittedVhosts(io, user.name, hidden)
 }
 
 /** Lists the items of one virtual host at a time, and records the virtual hosts to which the broker denies access. */

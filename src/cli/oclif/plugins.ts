@@ -2,8 +2,8 @@ import type {Command} from '@oclif/core/command'
 import type {Config} from '@oclif/core/config'
 import * as Flags from '@oclif/core/flags'
 import {parse} from '@oclif/core/parser'
+import {isDryRunSet} from '../../config/layers.js'
 import {UsageError} from '../../lib/errors.js'
-import {isDryRunSet} from '../parser/variables.js'
 import {removeOclifVariables, withOclifVariables} from './config.js'
 
 /** The commands of the oclif plugins that package.json names. A built-in command of the same name wins. */

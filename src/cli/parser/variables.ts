@@ -1,4 +1,4 @@
-import {parseBoolean, settingKeys, settingSpecs} from '../../config/layers.js'
+import {isDryRunSet, settingKeys, settingSpecs} from '../../config/layers.js'
 import type {Context} from '../../output/context.js'
 import type {Io} from '../../output/io.js'
 import type {CommandClass} from './command_class.js'
@@ -18,11 +18,6 @@ export const flagsWithoutVariable = [
 ] as const
 
 const toVariableName = (flag: string) => `RMQCTL_${flag.toUpperCase().replaceAll('-', '_')}`
-
-/** Whether RMQCTL_DRY_RUN is on. @throws ConfigError (78) for an invalid value */
-export function isDryRunSet(env: NodeJS.ProcessEnv): boolean {
-  return parseBoolean('RMQCTL_DRY_RUN', env.RMQCTL_DRY_RUN ?? '')
-}
 
 /**
  * Whether RMQCTL_DRY_RUN adds --dry-run to a command. Read-only commands still run, because a skipped health check

@@ -1,5 +1,7 @@
 import * as exchanges from '../../client/api/exchanges/index.js'
 import * as nodes from '../../client/api/nodes/index.js'
+import {type Parameter, put as putParameter} from '../../client/api/parameters.js'
+import {omitInUse} from '../../client/api/permissions/index.js'
 import * as queues from '../../client/api/queues/index.js'
 import {queueTotalsOnly} from '../../client/api/statistics.js'
 import {assertSupported} from '../../client/api/versions.js'
@@ -7,7 +9,7 @@ import * as vhosts from '../../client/api/vhosts/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {path} from '../../client/http/path.js'
 import {withNullsAsText} from '../../client/table_values.js'
-import type {JsonObject} from '../../lib/json.js'
+import {type JsonObject, omitFields} from '../../lib/json.js'
 import {listItemFeatures} from '../../model/required_features.js'
 import {reportIfInterrupted} from '../../operations/state/topic_bindings.js'
 import {type AdminRequestBody, expandPathTemplate, parseArgs, withQueueType} from './args.js'
@@ -53,15 +55,20 @@ async function printObjects(
   }
   const resource = `/${noun.replaceAll('_', '-')}`
   const listPath = isVhostScoped && settings.vhost ? resource + path`/${settings.vhost}` : resource
-  const items = await session.send(withQuery(listPath, query), async (client) =>
-    verb === 'show'
-      ? [await client.get<JsonObject>(listPath, query)]
-      : client.list<JsonObject>(listPath, {
-          ...query,
-          ...(noun === 'queues' && (await getTotalsOnlyQuery(client, columns, settings.sort))),
-        }),
-  )
+  const items = await session.send(withQuery(listPath, query), async (client) => {
+    if (verb === 'show') return [await client.get<JsonObject>(listPath, query)]
+    if (noun === 'permissions') return listPermissions(client, query)
+    const totalsOnly = noun === 'queues' && (await getTotalsOnlyQuery(client, columns, settings.sort))
+    return client.list<JsonObject>(listPath, {...query, ...totalsOnly})
+  })
   session.context.io.print(await formatAdminList(items.map(withNullsAsText), format, {...settings, columns, json}))
+}
+
+/** The columns are selected here, because a temporary entry can be told only by its patterns. */
+async function listPermissions(client: HttpClient, {columns, ...query}: Record<string, string>): Promise<JsonObject[]> {
+  const entries = omitInUse(client, await client.list<JsonObject>('/permissions', query))
+  const isOmitted = (field: string) => columns?.split(',').includes(field) === false
+  return entries.map((entry) => omitFields(entry, Object.keys(entry).filter(isOmitted)))
 }
 
 /** Matches the queue columns that the API returns without statistics (`queueTotalsOnly`) on every version. */
@@ -105,6 +112,7 @@ async function declare(session: AdminSession, args: readonly string[]): Promise<
     else if (noun === 'vhost') await declareVhost(client, path, body)
     else if (noun === 'exchange')
       await exchanges.declareWith(client, String(body.vhost), String(body.name), () => client.put(path, body))
+    else if (noun === 'parameter') await putParameter(client, body as Parameter, item)
     else await client.put(path, item)
   })
   session.log(`${noun} declared`)

@@ -32,7 +32,7 @@ export async function openConnection(configuration: AdminConfiguration, context:
   const settings = rmqctlSettings ?? (await resolveIsolatedSettings(flags, context))
   const idleMs = requestTimeout * 1000
   return {
-    client: connect(context.io, skipsHostnameCheck ? disableHostnameVerification(settings) : settings, {
+    client: connect(context, skipsHostnameCheck ? disableHostnameVerification(settings) : settings, {
       idleMs,
       connectMs: Math.min(idleMs, 10_000),
     }),

@@ -2,6 +2,7 @@ import {serializeExport} from '../../client/api/definitions/export.js'
 import {assertImportable} from '../../client/api/definitions/import.js'
 import {getItems} from '../../client/api/definitions/items.js'
 import * as deletionMarks from '../../client/api/exchanges/deletion_marks.js'
+import {omitTemporary} from '../../client/api/permissions/marker.js'
 import {path} from '../../client/http/path.js'
 import {isObject, type JsonObject, parseUserJson} from '../../lib/json.js'
 import {withoutUndefinedDefaultType} from '../../model/undefined_queue_type.js'
@@ -17,7 +18,12 @@ export async function exportDefinitions(session: AdminSession, args: readonly st
   const apiPath = getDefinitionsPath(session)
   const definitions = await session.send(apiPath, (client) => client.get<JsonObject>(apiPath))
   const vhosts = getItems(definitions, 'vhosts').map(withoutUndefinedDefaultType)
-  const text = await serializeExport(session.client, {...definitions, ...(vhosts.length > 0 && {vhosts})})
+  const permissions = omitTemporary(getItems(definitions, 'permissions'))
+  const text = await serializeExport(session.client, {
+    ...definitions,
+    ...(vhosts.length > 0 && {vhosts}),
+    ...(definitions.permissions && {permissions}),
+  })
   await replaceFile(session.context.shutdown, file, text).catch(throwFileError(file, 'written'))
   session.log(`Exported definitions for ${session.host} to "${file}"`)
 }

@@ -33,7 +33,7 @@ const maxCheapQueueCount = 1000
 export const hasManyQueues = async (client: HttpClient) => (await countObjects(client, 'queues')) > maxCheapQueueCount
 
 /** Counts the queues or exchanges of the cluster: `GET /api/overview`. Returns `NaN` if they are not reported. */
-export async function countObjects(client: HttpClient, kind: 'queues' | 'exchanges'): Promise<number> {
+async function countObjects(client: HttpClient, kind: 'queues' | 'exchanges'): Promise<number> {
   const query = {columns: `object_totals.${kind}`, ...noStatistics}
   const {object_totals: totals} = await client.get<Pick<ClusterTotals, 'object_totals'>>('/overview', query)
   return Number(totals?.[kind])

@@ -4,6 +4,7 @@ import {listItemFeatures} from '../../model/required_features.js'
 import {ignoreNotFound, ParameterNotFound, rejectionError, UnknownComponent, VhostNotFound} from '../broker_errors.js'
 import type {HttpClient} from '../http/client.js'
 import {path} from '../http/path.js'
+import {checkLinkLogins} from './permissions/link_logins.js'
 import * as policies from './policies/index.js'
 import {assertSupported} from './versions.js'
 import * as vhosts from './vhosts/index.js'
@@ -89,7 +90,7 @@ export async function find(
  */
 export async function set(client: HttpClient, {vhost, component, name, value}: Parameter): Promise<void> {
   await assertSupported(client, listItemFeatures('parameters', {component, value}))
-  await client.put(path`/parameters/${component}/${vhost}/${name}`, {value}).catch(
+  await put(client, {vhost, component, name, value}).catch(
     translateStatus({
       400: ({reason, cause}) =>
         reason.includes(`component ${component} not found`)
@@ -98,6 +99,23 @@ export async function set(client: HttpClient, {vhost, component, name, value}: P
       404: () => vhosts.explainNotFound(client, vhost),
     }),
   )
+}
+
+/**
+ * Like `set`, with the broker's own errors: `PUT /api/parameters/{component}/{vhost}/{name}`.
+ *
+ * @throws NothingChanged (77) as `checkLinkLogins` does
+ */
+export async function put(
+  client: HttpClient,
+  parameter: Parameter,
+  body: unknown = {value: parameter.value},
+): Promise<void> {
+  const {vhost, component, name} = parameter
+  // An import needs no temporary permissions, so a shovel cannot start with them and then fail at its next restart.
+  if ((await checkLinkLogins(client, parameter)) && component === 'shovel')
+    await client.post('/definitions', {parameters: [parameter]}, {outcomeIfLost: 'undone'})
+  else await client.put(path`/parameters/${component}/${vhost}/${name}`, body)
 }
 
 /**

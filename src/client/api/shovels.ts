@@ -1,17 +1,15 @@
-import {unescape as percentDecode} from 'node:querystring'
 import {HttpError, ignoreError, onStatus, ToolError, translateStatus} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
+import {mapConcurrently} from '../../lib/parallel.js'
 import {ignoreNotFound, PluginDisabled, ShovelNotFound} from '../broker_errors.js'
 import {withoutValues} from '../exit_reason.js'
 import type {HttpClient} from '../http/client.js'
 import {MissingPermission} from '../http/missing_permission.js'
 import {path} from '../http/path.js'
 import * as bulk from './definitions/bulk.js'
-import {listNamedVhosts} from './lookup.js'
-import * as permissions from './permissions/index.js'
+import {listInVhostOrAll} from './lookup.js'
 import * as session from './session/index.js'
 import {toListPath} from './vhosts/contents.js'
-import * as vhosts from './vhosts/index.js'
 
 /** An item of `GET /api/shovels`. A static shovel has no `vhost`. Only a running one has a source and destination. */
 export interface Shovel {
@@ -68,74 +66,86 @@ export class ShovelStatesUnavailable extends ToolError {
   }
 }
 
+export interface ShovelList {
+  statuses: Shovel[]
+  /** The virtual hosts that have shovels, whose states the API may have hidden from an administrator. */
+  hiddenVhosts: string[]
+}
+
+/** Monitors must get their result even if the broker cannot store an entry, as without a majority. */
+const maxGrantWaitMs = 5000
+
 /**
- * Lists the shovels of all nodes: `GET /api/shovels[/{vhost}]`. Unlike `list`, it does not shorten the `reason` of a
- * terminated shovel, which may contain the body of a message.
+ * Lists the shovels of all nodes: `GET /api/shovels[/{vhost}]`. The API omits virtual hosts in which the user has no entry, so
+ * an administrator gets a temporary one without rights wherever `GET /api/parameters/shovel` shows a shovel. Unlike `list`, it
+ * does not shorten the `reason` of a terminated shovel, which may contain the body of a message.
  *
- * @param vhost must exist and be accessible; by default, the shovels of all virtual hosts and the static ones are listed
+ * @param vhost by default, the shovels of all virtual hosts and the static ones are listed
  * @throws PluginDisabled (69) if rabbitmq_shovel_management is disabled
  * @throws ShovelStatesUnavailable (69)
  */
-export async function listVerbatim(client: HttpClient, vhost?: string): Promise<Shovel[]> {
-  return client
-    .list<Shovel>(toListPath('shovels', vhost), {}, {name: 'string', vhost: 'string?', node: 'string'})
-    .catch(
-      translateStatus({
-        404: () => new PluginDisabled('shovels', 'rabbitmq_shovel_management'),
-        500: () => new ShovelStatesUnavailable(),
-      }),
+export async function listVerbatim(client: HttpClient, vhost?: string): Promise<ShovelList> {
+  const fetchStatuses = () => listIn(vhost, (name) => listStatuses(client, name))
+  let statuses = await fetchStatuses()
+  if (!session.isAdministrator(await session.whoami(client))) return {statuses, hiddenVhosts: []}
+  const definedIn = [
+    ...new Set((await listIn(vhost, (name) => listDefined(client, name))).map((shovel) => shovel.vhost)),
+  ]
+  const reveal = (name: string) =>
+    client
+      .holdAccess(name, {rights: 'none', maxWaitMs: Math.min(maxGrantWaitMs, client.remainingMs / 2)})
+      .catch(ignoreError(ToolError))
+  const ids = new Map<string, string>()
+  const hiddenVhosts: string[] = []
+  // Another run may remove the entry at any time. A list counts only if the entry was the same before and after it.
+  for (;;) {
+    const listedIn = new Set([...statuses.map((status) => status.vhost), ...hiddenVhosts])
+    const changes = await mapConcurrently(
+      definedIn.filter((name) => !listedIn.has(name)),
+      async (name) => {
+        const access = await reveal(name)
+        if (typeof access === 'object') return ids.get(name) !== access.id && ids.set(name, access.id)
+        if (access !== 'lasting') hiddenVhosts.push(name)
+        return false
+      },
     )
+    if (!changes.some(Boolean)) return {statuses, hiddenVhosts}
+    statuses = await fetchStatuses()
+  }
 }
 
-/** Lists the shovels of all nodes, without message data in their `reason`: `GET /api/shovels[/{vhost}]`. */
-export async function list(client: HttpClient, vhost?: string): Promise<Shovel[]> {
-  const statuses = await listVerbatim(client, vhost)
-  return statuses.map((status) => (status.reason ? {...status, reason: withoutValues(String(status.reason))} : status))
+const listIn = async <T extends {vhost?: string}>(vhost: string | undefined, list: (vhost?: string) => Promise<T[]>) =>
+  (await listInVhostOrAll(vhost, list)).filter((item) => vhost === undefined || item.vhost === vhost)
+
+const listStatuses = (client: HttpClient, vhost: string | undefined): Promise<Shovel[]> =>
+  client.list<Shovel>(toListPath('shovels', vhost), {}, {name: 'string', vhost: 'string?', node: 'string'}).catch(
+    translateStatus({
+      404: () => new PluginDisabled('shovels', 'rabbitmq_shovel_management'),
+      500: () => new ShovelStatesUnavailable(),
+    }),
+  )
+
+/** Like `listVerbatim`, without message data in the `reason` of a shovel. */
+export async function list(client: HttpClient, vhost?: string): Promise<ShovelList> {
+  const {statuses, hiddenVhosts} = await listVerbatim(client, vhost)
+  const shorten = (status: Shovel) =>
+    status.reason ? {...status, reason: withoutValues(String(status.reason))} : status
+  return {statuses: statuses.map(shorten), hiddenVhosts}
 }
 
 /**
- * Lists the virtual hosts in which the user, who must be an administrator, has no permissions, so that
- * `GET /api/shovels` omits their shovels: `GET /api/users/{user}/permissions` and `GET /api/vhosts`.
+ * Lists the dynamic shovels: `GET /api/parameters/shovel[/{vhost}]`. The broker stores a shovel without starting it if the
+ * client disconnects while declaring it, or if the shovel supervisor has crashed. It then has no status, and declaring it
+ * again unchanged does not start it (4.2.5).
  *
- * @returns `undefined` for a user of an external authentication backend, such as OAuth 2
- */
-export async function listInaccessibleVhosts(client: HttpClient, onlyVhost?: string): Promise<string[] | undefined> {
-  const selected = onlyVhost === undefined ? undefined : [onlyVhost]
-  const grants = await permissions.findOwn(client, selected)
-  if (!grants) return undefined
-  const existing = await (selected ? listNamedVhosts(client, selected) : vhosts.list(client, []))
-  return existing.map(({name}) => name).filter((name) => !grants.some(({vhost}) => vhost === name))
-}
-
-/**
- * Lists the dynamic shovels that are defined by a runtime parameter, but absent from `GET /api/shovels`:
- * `GET /api/parameters/shovel`. The broker stores a shovel without starting it if the client disconnects while declaring it,
- * or if the shovel supervisor has crashed. Declaring it again unchanged does not start it (4.2.5).
- *
- * @param statuses the result of `list`
- * @returns `undefined` if the user is an administrator whose permissions the API does not know, as with OAuth 2. A shovel
- *   may then be running in a virtual host whose statuses the user cannot see.
  * @throws HttpError (77) without the policymaker tag
  */
-export async function listUnstarted(
-  client: HttpClient,
-  statuses: readonly Shovel[],
-  vhost?: string,
-): Promise<ShovelRef[] | undefined> {
-  const toKey = ({vhost, name}: Partial<ShovelRef>) => JSON.stringify([vhost, name])
-  const startedKeys = new Set(statuses.map(toKey))
-  const shape = {vhost: 'string', name: 'string'} as const
-  const defined = await client.list<ShovelRef>(
+export const listDefined = (client: HttpClient, vhost?: string): Promise<ShovelRef[]> =>
+  client.list<ShovelRef>(
     `/parameters${toListPath('shovel', vhost)}`,
     {columns: 'vhost,name'},
-    shape,
+    {vhost: 'string', name: 'string'},
   )
-  const missing = defined.filter((shovel) => !startedKeys.has(toKey(shovel)))
-  // Only administrators see the parameters of virtual hosts whose statuses are hidden from them.
-  if (missing.length === 0 || !session.isAdministrator(await session.whoami(client))) return missing
-  const grants = await permissions.findOwn(client, [...new Set(missing.map(({vhost}) => vhost))])
-  return grants && missing.filter(({vhost}) => grants.some((grant) => grant.vhost === vhost))
-}
 
 type ShovelRef = Required<Pick<Shovel, 'vhost' | 'name'>>
 
@@ -150,26 +160,9 @@ export const toLocalUri = (vhost: string, username?: string) =>
   `amqp://${username === undefined ? '' : `${encodeURIComponent(username)}@`}/${encodeURIComponent(vhost)}`
 
 /**
- * `URL` cannot be used, because it rejects a user without a host.
- *
- * @see https://www.rabbitmq.com/docs/uri-spec
- */
-const uriPattern =
-  /^amqps?:\/\/(?:[^\s/?#@:]*(?::[^\s/?#@:]*)?@)?(?<address>(?:\[[\da-f:.]+\]|[\w.%-]*)(?::\d+)?)(?:\/(?<vhost>[^\s/?#]*))?(?:\?[^\s#]*)?$/i
-
-/**
- * Splits an AMQP URI into its virtual host and its `address` (host and port), or returns `undefined` if it is
- * malformed. The address is empty for a direct connection within the cluster, as in `amqp:///orders`.
- */
-export function parseUri(uri: string): {address: string; vhost: string} | undefined {
-  const {address, vhost = '/'} = uriPattern.exec(uri)?.groups ?? {}
-  return address === undefined ? undefined : {address, vhost: percentDecode(vhost)}
-}
-
-/**
  * Creates or replaces a dynamic shovel: `PUT /api/parameters/shovel/{vhost}/{name}`. If the broker rejects it (400) or
  * fails to start it (500), any shovel of that name is deleted. `POST /api/definitions` is only a fallback for an
- * administrator without permissions, because an import makes the broker garbage-collect all its processes.
+ * administrator who cannot get temporary permissions, because an import makes the broker garbage-collect all its processes.
  *
  * @throws ToolError (69) if the shovel plugin is disabled or the broker rejects the shovel
  * @throws UnknownOutcome if the response was lost and the shovel may have run already
@@ -252,10 +245,11 @@ export async function remove(client: HttpClient, vhost: string, name: string): P
 /**
  * Restarts a dynamic shovel: `DELETE /api/shovels/vhost/{vhost}/{name}/restart`.
  *
+ * @param triedId the temporary entry with which the previous attempt was made
  * @throws ShovelNotFound (69), PluginDisabled (69)
  * @throws ToolError (69) if the shovel exists but the API does not report its state
  */
-export async function restart(client: HttpClient, vhost: string, name: string): Promise<void> {
+export async function restart(client: HttpClient, vhost: string, name: string, triedId?: string): Promise<void> {
   try {
     await client.delete(path`/shovels/vhost/${vhost}/${name}/restart`, {outcomeIfLost: 'unknown'})
   } catch (error) {
@@ -263,6 +257,10 @@ export async function restart(client: HttpClient, vhost: string, name: string): 
     if (HttpError.is(error, 405)) throw new PluginDisabled('shovels', 'rabbitmq_shovel_management')
     if (!HttpError.is(error, 404)) throw error
     if (!(await isDefined(client, vhost, name))) throw new ShovelNotFound(name)
+    const access = await client.holdAccess(vhost, {rights: 'none'})
+    if (typeof access === 'object' && access.id !== triedId) return restart(client, vhost, name, access.id)
+    if (access !== 'unavailable')
+      throw new ToolError(`shovel '${name}' runs on no node: delete it and declare it again.`, 'unavailable')
     const user = await session.whoami(client)
     const message = `the state of shovel '${name}' is not visible: either it failed to start, or user '${user.name}' has no permissions in its virtual host.`
     throw new ToolError(message, 'unavailable', {cause: new MissingPermission(client.url, vhost, message)})

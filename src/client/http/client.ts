@@ -31,9 +31,31 @@ export interface ServingNode {
  */
 export type ChangeCheck = (client: HttpClient, request: ChangeRequest) => Promise<string | undefined>
 
+/**
+ * The user's permissions in a virtual host: a temporary entry, one that a person has set (`lasting`), or none that rmqctl
+ * could provide, because of a dry run or because the user may not set any.
+ */
+export type Access = {id: string} | 'lasting' | 'dryRun' | 'unavailable'
+
+export interface AccessOptions {
+  rights: 'none' | 'all'
+  /** Whether something besides this run's requests needs the entry, so that the end of another run must not remove it. */
+  mustOwn?: boolean
+  maxWaitMs?: number
+}
+
+/** Gives an administrator the permissions that a command needs, until the client is closed. */
+export interface AccessProvider {
+  /** Calls `send`, and again if it has cured a refusal. */
+  send<T>(client: HttpClient, request: HttpRequest, send: () => Promise<T>): Promise<T>
+  hold(client: HttpClient, vhost: string, options: AccessOptions): Promise<Access>
+  close(): Promise<void>
+}
+
 /** The settings that a derived client can change while it shares the connections and deadline of the original. */
 interface ClientOverrides extends SenderOptions, ReaderOptions, WriterOptions {
   checkChange?: ChangeCheck | undefined
+  access?: AccessProvider | undefined
 }
 
 const createStatisticsWait = ({waitsForStatistics}: SharedClientOptions) =>
@@ -62,15 +84,22 @@ export class HttpClient {
     this.unguarded = unguarded ?? this
     this.#failover = failover
     this.#overrides = overrides
-    this.#sender = new Sender(failover, overrides, async () => (await this.getServingNode()).rabbitmq_version)
+    this.#sender = new Sender(failover, overrides, {
+      fetchVersion: async () => (await this.getServingNode()).rabbitmq_version,
+      withAccess: (request, send) => overrides.access?.send(this, request, send) ?? send(),
+    })
     this.#reader = new Reader(failover, this.#sender, overrides, this)
     this.#writer = new Writer(failover, this.#sender, overrides)
   }
 
   /** Creates a client with its own connection pools. No connection is opened until the first request. */
-  static connect(options: ClientOptions, limits?: Partial<ConnectionLimits>, checkChange?: ChangeCheck): HttpClient {
+  static connect(
+    options: ClientOptions,
+    limits?: Partial<ConnectionLimits>,
+    safeguards: Pick<ClientOverrides, 'checkChange' | 'access'> = {},
+  ): HttpClient {
     return new HttpClient(Failover.connect(options, limits), {
-      checkChange,
+      ...safeguards,
       statisticsWait: createStatisticsWait(options),
     })
   }
@@ -97,6 +126,11 @@ export class HttpClient {
   /** The fastest response time of the current endpoint, or infinity before its first response. */
   get latencyMs(): number {
     return this.#failover.current.latencyMs
+  }
+
+  /** The time of the broker's clock, to about a second, or that of this machine before the first response. */
+  get brokerTime(): number {
+    return Date.now() + this.#failover.current.clockOffsetMs
   }
 
   /** The URL of the current endpoint, without userinfo, for messages. */
@@ -164,6 +198,14 @@ export class HttpClient {
         'temporary',
       )
     await this.waitFor(subject, () => this.#failover.backOff(durationMs))
+  }
+
+  /**
+   * Gives an administrator a temporary entry in a virtual host, unless there is one. A refused request does that by itself,
+   * so call it only if the API would hide something instead, or to fail before the first change.
+   */
+  async holdAccess(vhost: string, options: AccessOptions): Promise<Access> {
+    return this.#overrides.access?.hold(this, vhost, options) ?? 'unavailable'
   }
 
   warn(warning: string): void {
@@ -303,6 +345,13 @@ export class HttpClient {
     })
   }
 
+  /** Like `withTimeout`, without any guards or checks. Its writes do not count as the command's. */
+  detach(timeout: number): HttpClient {
+    const {retries, hooks} = this.#failover
+    const {credentials} = this.#overrides
+    return new HttpClient(this.#failover.withOptions({timeout, retries, hooks}), credentials && {credentials})
+  }
+
   /**
    * Returns a client that uses only the URL of one node, found with `GET /api/overview` on each URL in turn. That
    * client does not fail over, so that every result comes from the named node.
@@ -323,10 +372,14 @@ export class HttpClient {
   }
 
   /**
-   * Closes the HTTP connections, which all clients derived from this one share. Does nothing when called on a client
-   * returned by `withOptions` or `withTimeout`, which only borrows them. Safe to call twice, or before any request.
+   * Removes any temporary permissions, and closes the HTTP connections, which all clients derived from this one share. Does
+   * nothing when called on a client returned by `withOptions` or `withTimeout`, which only borrows them. Safe to call twice,
+   * or before any request.
    */
-  close = (): Promise<void> => this.#failover.close()
+  close = async (): Promise<void> => {
+    if (this.#failover.isOwner) await this.#overrides.access?.close()
+    await this.#failover.close()
+  }
 
   async #sendChange(
     method: HttpRequest['method'],

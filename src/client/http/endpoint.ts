@@ -99,6 +99,8 @@ export class Endpoint {
   hasResponded = false
   /** The shortest time from sending a request to the start of its response. */
   latencyMs = Number.POSITIVE_INFINITY
+  /** How far the `Date` of the last response was ahead of this machine's clock. */
+  clockOffsetMs = 0
   /** The URL and any proxy or tunnel, as shown in messages. */
   readonly #label: string
   /** The paths of the probes that have passed, which are not sent again. */
@@ -234,6 +236,7 @@ export class Endpoint {
         },
       })
       outcome = response.status
+      this.clockOffsetMs = Date.parse(response.header('date')) - Date.now() || 0
       const {proxy} = this.target
       if (response.status === 407 && proxy) return {error: proxyAuthError(proxy), wasSent: false}
       if (isGatewayError(response) && progress.isOverdue) return this.#toOverdueAttempt(progress)

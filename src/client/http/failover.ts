@@ -52,7 +52,7 @@ type Failures = Map<Endpoint, RequestAttempt>
 /** Sends requests to the endpoints of one cluster, with failover, retries and a deadline shared by all requests. */
 export class Failover {
   readonly #cluster: ClusterState
-  readonly #isOwner: boolean
+  readonly isOwner: boolean
   readonly #timeout: number | undefined
   /** The longest `Retry-After` to wait for if there is no deadline. */
   readonly #maxRetryWaitMs: number
@@ -71,7 +71,7 @@ export class Failover {
     isOwner: boolean,
   ) {
     this.#cluster = cluster
-    this.#isOwner = isOwner
+    this.isOwner = isOwner
     this.#timeout = timeout
     // If the idle timeout is disabled, the wait is unlimited too.
     this.#maxRetryWaitMs = idleMs || Number.POSITIVE_INFINITY
@@ -112,7 +112,7 @@ export class Failover {
       this.#cluster.hasWarned ||= cluster.hasWarned
       if (!isFound) continue
       const options = {retries, hooks, ...(this.#timeout !== undefined && {timeout: this.#timeout})}
-      const pinned = new Failover(cluster, options, this.#maxRetryWaitMs, this.#isOwner)
+      const pinned = new Failover(cluster, options, this.#maxRetryWaitMs, this.isOwner)
       pinned.#deadlineMs = this.#deadlineMs
       pinned.changes = this.changes
       return pinned
@@ -179,7 +179,7 @@ export class Failover {
    * Closes the connections, unless this instance came from `withOptions`. Safe to call twice, or before any request.
    */
   async close(): Promise<void> {
-    if (!this.#isOwner) return
+    if (!this.isOwner) return
     await Promise.all(this.#cluster.allEndpoints.map((endpoint) => endpoint.close()))
   }
 

@@ -1,6 +1,7 @@
 import {unescape as percentDecode} from 'node:querystring'
 import {HttpError, ToolError} from '../../lib/errors.js'
 import type {HttpRequest} from './endpoint.js'
+import {listNeeds, type Need} from './needs.js'
 
 /**
  * A refusal (77) that permissions in a virtual host would cure. It is thrown, or is the `cause` of the HttpError. A command
@@ -10,12 +11,14 @@ export class MissingPermission extends ToolError {
   /**
    * @param url the management API that refused, since a command may use two clusters
    * @param otherCause what else makes the broker give the same reason
+   * @param needs the rights that the request needs, besides an entry
    */
   constructor(
     readonly url: string,
     readonly vhost: string,
     message: string,
     readonly otherCause?: 'connection-limit' | 'missing-vhost' | 'reserved-name' | 'unknown',
+    readonly needs: Need[] = [],
   ) {
     super(message, 'noPermission', {denial: 'permission'})
   }
@@ -30,15 +33,16 @@ export class MissingPermission extends ToolError {
    * Recognises the broker's refusal of a request for a missing permission (rabbit_web_dispatch_access_control.erl,
    * rabbit_access_control.erl, rabbit_shovel_parameters.erl). Topic permissions do not count.
    */
-  static from(url: string, {method, path}: HttpRequest, error: ToolError): MissingPermission | undefined {
+  static from(url: string, request: HttpRequest, error: ToolError): MissingPermission | undefined {
+    const {method, path} = request
     if (!HttpError.is(error, 400, 401, 403)) return undefined
     const {reason, message} = error
     const shovelVhost = /may not connect to vhost "(.*)"/.exec(reason)?.[1]
     if (shovelVhost !== undefined) return new MissingPermission(url, shovelVhost, message, 'missing-vhost')
-    const segment = vhostSegment.exec(path)?.[1]
-    if (segment === undefined || !permissionReason.test(reason)) return undefined
+    const vhost = findVhost(path)
+    if (vhost === undefined || !permissionReason.test(reason)) return undefined
     const otherCause = reason === 'Access refused.' ? findOtherCause(`${method} ${path}`) : undefined
-    return new MissingPermission(url, percentDecode(segment), message, otherCause)
+    return new MissingPermission(url, vhost, message, otherCause, listNeeds(request)[0]?.needs)
   }
 }
 
@@ -50,6 +54,12 @@ function findOtherCause(request: string) {
 
 const permissionReason =
   /^User not authorised to access|^Access refused\.$|^((403 )?ACCESS_REFUSED - )?(\w+ )?access to (queue|exchange|vhost) /
+
+/** Returns the virtual host that the path of a request names. */
+export function findVhost(path: string): string | undefined {
+  const segment = vhostSegment.exec(path)?.[1]
+  return segment && percentDecode(segment)
+}
 
 const vhostSegment =
   /^\/api\/(?:queues|exchanges|bindings|consumers|policies|vhost-limits|vhosts|definitions|aliveness-test|(?:parameters|stream)\/[^/]+|(?:shovels|federation-links)(?:\/vhost(?=\/))?)\/([^/?]+)/

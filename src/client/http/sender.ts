@@ -30,17 +30,23 @@ export interface SenderOptions {
   cache?: {paths: RegExp; responses: Map<string, Promise<HttpResponse>>}
 }
 
+/** The part of HttpClient that a Sender uses. Importing HttpClient would create a cycle. */
+interface SendingClient {
+  /** Returns the RabbitMQ version of the serving node. It is called only to explain an error. */
+  fetchVersion(): Promise<string>
+  withAccess(request: HttpRequest, send: () => Promise<HttpResponse>): Promise<HttpResponse>
+}
+
 /** Sends the requests of one HttpClient, and turns every unsuccessful response into an error that names its cause. */
 export class Sender {
   readonly #failover: Failover
   readonly #options: SenderOptions
-  readonly #fetchVersion: () => Promise<string>
+  readonly #client: SendingClient
 
-  /** @param fetchVersion returns the RabbitMQ version of the serving node. It is called only to explain an error. */
-  constructor(failover: Failover, options: SenderOptions, fetchVersion: () => Promise<string>) {
+  constructor(failover: Failover, options: SenderOptions, client: SendingClient) {
     this.#failover = failover
     this.#options = options
-    this.#fetchVersion = fetchVersion
+    this.#client = client
   }
 
   /** Sends a request, and throws unless it succeeds. A GET may be answered from `options.cache`. */
@@ -58,11 +64,17 @@ export class Sender {
     const {onRawBody} = request
     // A request that the user has written may be meant for a fixed route.
     const send = () => failover.send(onRawBody ? request : avoidFixedRoutes(request), this.#options.credentials)
-    const response = await sendWithCurrentChecks(failover.delays, failover.current.url, send)
-    if (response.bytes) onRawBody?.(response.bytes)
-    if (!isSuccessful(response)) return this.#throwResponseError(request, response)
-    failover.recordSuccess(request)
-    return response
+    let response: HttpResponse | undefined
+    try {
+      return await this.#client.withAccess(request, async () => {
+        response = await sendWithCurrentChecks(failover.delays, failover.current.url, send)
+        if (!isSuccessful(response)) return this.#throwResponseError(request, response)
+        failover.recordSuccess(request)
+        return response
+      })
+    } finally {
+      if (response?.bytes) onRawBody?.(response.bytes)
+    }
   }
 
   /** Throws the error for an unsuccessful response. Finding its cause may take further requests. */
@@ -106,7 +118,7 @@ export class Sender {
   /** Never throws, because the version serves only to explain the failure of another request. */
   async #listKnownVersions(): Promise<string[]> {
     try {
-      return [await this.#fetchVersion()]
+      return [await this.#client.fetchVersion()]
     } catch {
       return []
     }

@@ -5,13 +5,9 @@ import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import {pluralize} from '../../lib/text.js'
 import {type ClientApplication, formatApplication} from '../../model/application.js'
 import {binding} from '../../operations/definitions/kinds/index.js'
+import {hiddenShovelReason} from '../../operations/migrate/links.js'
 import {fetchLinkProgress, type LinkProgress, listConnectedApplications} from '../../operations/migrate/progress.js'
-import {
-  type BlockedTransfer,
-  hiddenShovelReason,
-  isTransferPending,
-  listBlockedTransfers,
-} from '../../operations/migrate/status.js'
+import {type BlockedTransfer, isTransferPending, listBlockedTransfers} from '../../operations/migrate/status.js'
 import {fromJson} from '../../output/columns.js'
 
 /** The most queues on a terminal, and the most applications in warnings. JSON and YAML are not truncated. */

@@ -8,7 +8,7 @@ import {findRefusal} from '../../model/risks/exemptions.js'
 import {disableDefaultDeliveryLimit} from '../../operations/migrate/delivery_limit.js'
 import {fetchStartedPredicate, isGradual, switchLinks, waitForLinks} from '../../operations/migrate/links.js'
 import {findSwitchRisks, listQueuePairs, type QueuePair} from '../../operations/migrate/queue_pairs.js'
-import {assertShovelsVisible, type MigrationStep} from '../../operations/migrate/requirements.js'
+import type {MigrationStep} from '../../operations/migrate/requirements.js'
 import type {ClusterSide} from '../../operations/migrate/sides.js'
 import type {MigrationLink} from '../../operations/migrate/stored_links.js'
 import {describeAmqp10Loss, listAmqp10Vhosts} from '../../operations/state/amqp10.js'
@@ -61,8 +61,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     const active = flags.rollback ? 'old' : 'new'
     const selected = this.#selectLinks(this.stored.links)
     if (selected.length === 0) return this.printConclusion('No queues match.')
-    await assertShovelsVisible(client, [this.flags.vhost])
-    const isStarted = await fetchStartedPredicate(client)
+    const isStarted = await fetchStartedPredicate(client, flags.vhost)
     const pending = selected.filter(
       (link) => link.active !== active || isGradual(link) !== flags.gradual || !isStarted(link),
     )

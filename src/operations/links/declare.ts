@@ -1,6 +1,7 @@
 import {unescape as percentDecode} from 'node:querystring'
 import type {RequiredPlugin} from '../../client/api/nodes/plugins.js'
 import * as parameters from '../../client/api/parameters.js'
+import {checkLinkLogins} from '../../client/api/permissions/link_logins.js'
 import {UnknownComponent} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {AlreadyApplied} from '../../client/http/guards.js'
@@ -71,7 +72,10 @@ export async function declareLink(
   }
   try {
     const guard = await runCheck(client, check)
-    if (options['dry-run']) return `The ${noun} would be ${outcome}`
+    if (options['dry-run']) {
+      await checkLinkLogins(client, {...link, component})
+      return `The ${noun} would be ${outcome}`
+    }
     await parameters.set(client.withGuard(guard), {...link, component}).catch((error) => {
       throw error instanceof ToolError ? explainRejection(kind, link, error) : error
     })

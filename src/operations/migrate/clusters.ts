@@ -28,9 +28,14 @@ export class OldCluster {
   }
 
   /** Creates the client for the old cluster. @param name a profile name or a URL */
-  static async connect(context: Context, name: string, flags: ConnectionFlags, isDryRun = false): Promise<OldCluster> {
-    const settings = {...(await resolveCluster(name, flags, context)), isDryRun}
-    const client = connect(context.io, settings, {idleMs: 0})
+  static async connect(
+    context: Context,
+    name: string,
+    flags: ConnectionFlags,
+    mode: Pick<Settings, 'isDryRun' | 'mayResume'> = {},
+  ): Promise<OldCluster> {
+    const settings = {...(await resolveCluster(name, flags, context)), ...mode}
+    const client = connect(context, settings, {idleMs: 0})
     return new OldCluster(client, settings.profile ?? client.url, settings)
   }
 

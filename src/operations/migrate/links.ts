@@ -3,11 +3,13 @@ import * as bulk from '../../client/api/definitions/bulk.js'
 import * as deletionMarks from '../../client/api/exchanges/deletion_marks.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
 import {listNamedVhosts} from '../../client/api/lookup.js'
+import {findOwn} from '../../client/api/permissions/index.js'
 import {exists as queueExists} from '../../client/api/queues/index.js'
+import {describeGrant} from '../../client/api/session/index.js'
 import * as shovels from '../../client/api/shovels.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {ToolError} from '../../lib/errors.js'
+import {NothingChanged, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {awaitAll} from '../../lib/parallel.js'
 import {poll} from '../../lib/poll.js'
@@ -51,7 +53,7 @@ export async function createLinks(
     new: chooseLastingNames(await fetchTopology(clusters.new, vhost), [...queues, ...links]),
   }
   await awaitAll((['old', 'new'] as const).map((side) => prepareVhost(clusters[side], vhost, queues, exchangeOf[side])))
-  const isStarted = await fetchStartedPredicate(clusters.new)
+  const isStarted = await fetchStartedPredicate(clusters.new, vhost)
   const linkedNames = new Set(links.map(({name}) => name))
   const newQueues = queues.filter(({name}) => !linkedNames.has(name))
   const changedShovels = newQueues.map((queue) =>
@@ -136,8 +138,16 @@ function toShovel(
  * Returns a test of whether a shovel has started in its configured direction. If `migrate` is killed, the broker may
  * store a parameter without applying it, so that no shovel runs, or the previous one runs in the opposite direction.
  */
-export async function fetchStartedPredicate(client: HttpClient): Promise<(link: MigrationLink) => boolean> {
-  const findStatus = await fetchShovelStatuses(client)
+export async function fetchStartedPredicate(
+  client: HttpClient,
+  vhost: string,
+): Promise<(link: MigrationLink) => boolean> {
+  const {findStatus, hiddenVhosts} = await fetchShovelStatuses(client, [vhost])
+  if (hiddenVhosts.includes(vhost)) {
+    await reportHidden(client, vhost)
+    // A needless restart can duplicate messages.
+    return () => true
+  }
   return (link) => {
     const status = findStatus(link)
     if (status?.dest_uri === undefined) return status !== undefined
@@ -146,9 +156,28 @@ export async function fetchStartedPredicate(client: HttpClient): Promise<(link: 
   }
 }
 
-async function fetchShovelStatuses(client: HttpClient): Promise<(link: MigrationLink) => shovels.Shovel | undefined> {
-  const statuses = new Map((await shovels.list(client)).map((status) => [keyOf({vhost: '', ...status}), status]))
-  return ({vhost, shovel}) => statuses.get(keyOf({vhost, name: shovel}))
+/** Why the API hides the state of a shovel, as a clause. */
+export const hiddenShovelReason =
+  'the user has no permissions in that virtual host on the new cluster, and rmqctl could not set temporary ones'
+
+/** A dry run says that it cannot check the shovels of a virtual host. @throws NothingChanged (77) in any other run */
+async function reportHidden(client: HttpClient, vhost: string): Promise<void> {
+  const problem = `the shovels in vhost '${vhost}' cannot be checked: ${hiddenShovelReason}.`
+  if ((await client.holdAccess(vhost, {rights: 'none'})) === 'dryRun') return client.warn(problem)
+  throw new NothingChanged(problem, 'noPermission', {notes: [await describeGrant(client, vhost)]})
+}
+
+async function fetchShovelStatuses(client: HttpClient, vhosts: readonly string[]) {
+  const {statuses: listed, hiddenVhosts: hidden} = await shovels.list(
+    client,
+    new Set(vhosts).size === 1 ? vhosts[0] : undefined,
+  )
+  const statuses = new Map(listed.map((status) => [keyOf({vhost: '', ...status}), status]))
+  return {
+    findStatus: ({vhost, shovel}: MigrationLink) => statuses.get(keyOf({vhost, name: shovel})),
+    // A user of another backend may well have permissions, so a shovel without a status has probably not started.
+    hiddenVhosts: hidden.length > 0 && (await findOwn(client, [])) ? hidden : [],
+  }
 }
 
 /**
@@ -189,10 +218,14 @@ export interface LinkFailure {
 
 /** Waits up to 10 seconds for the shovels to start, and returns those that have not. */
 export async function waitForLinks(clusters: ClusterClients, links: readonly MigrationLink[]): Promise<LinkFailure[]> {
+  if (links.length === 0) return []
   const options = {intervalMs: 500, timeoutMs: startTimeoutMs}
-  const failures = await clusters.new.waitFor('the shovels to start', () =>
-    poll(() => listFailures(clusters, links, startedStates), {...options, until: ({length}) => length === 0}),
+  const isHidden = ({reason}: LinkFailure) => reason === hiddenShovelReason
+  const all = await clusters.new.waitFor('the shovels to start', () =>
+    poll(() => listFailures(clusters, links, startedStates), {...options, until: (found) => found.every(isHidden)}),
   )
+  for (const vhost of new Set(all.filter(isHidden).map(({link}) => link.vhost))) await reportHidden(clusters.new, vhost)
+  const failures = all.filter((failure) => !isHidden(failure))
   // A shovel that consumes from a queue without a leader stays in the state `starting`.
   const starting = failures.filter(({reason}) => reason === 'starting').map(({link}) => link)
   const leaderless = new Set(await selectLeaderless(clusters.new, starting))
@@ -225,12 +258,16 @@ async function listFailures(
   links: readonly MigrationLink[],
   expectedStates: readonly string[],
 ): Promise<LinkFailure[]> {
-  const findStatus = await fetchShovelStatuses(clusters.new)
+  const {findStatus, hiddenVhosts} = await fetchShovelStatuses(
+    clusters.new,
+    links.map(({vhost}) => vhost),
+  )
   const failures: LinkFailure[] = []
   for (const link of links) {
     const {state = 'not started', reason = ''} = findStatus(link) ?? {}
     if (expectedStates.includes(state)) continue
-    if (state === 'blocked')
+    if (hiddenVhosts.includes(link.vhost)) failures.push({link, reason: hiddenShovelReason})
+    else if (state === 'blocked')
       failures.push({link, reason: `a resource alarm on the ${link.active} cluster blocks the shovel`})
     else failures.push({link, reason: await explainShovelFailure(clusters[link.active], reason || state)})
   }

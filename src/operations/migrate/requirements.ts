@@ -1,13 +1,8 @@
 import {fetchTopology} from '../../client/api/bindings/topology.js'
-import {findOwn} from '../../client/api/permissions/index.js'
 import * as queues from '../../client/api/queues/index.js'
-import * as session from '../../client/api/session/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {groupBy} from '../../lib/collections.js'
-import {NothingChanged} from '../../lib/errors.js'
 import {mapConcurrently} from '../../lib/parallel.js'
-import {permission, vhost as vhostKind} from '../definitions/kinds/index.js'
-import {type Change, vhostNameOf} from '../definitions/plan/plan.js'
 import {planDeliveries} from '../messages/lasting_exchange.js'
 import {preflight, type Requirements} from '../preflight.js'
 import {assertDistinctClusters, type OldCluster} from './clusters.js'
@@ -71,42 +66,9 @@ export async function preflightOwnCredentials(old: OldCluster, onlyVhost: string
     ])
   })
   const permissions = permissionsByVhost.flat()
-  await preflight(old.client, {purpose: 'run shovels with --no-create-user', permissions}, old.name)
-}
-
-/**
- * Selects the virtual hosts in which the API hides the states of shovels, because the user has no permissions
- * there. Empty if the user's permissions cannot be read.
- */
-export async function listHiddenVhosts(client: HttpClient, vhosts: readonly string[]): Promise<string[]> {
-  const names = [...new Set(vhosts)]
-  const grants = names.length > 0 ? await findOwn(client, names) : undefined
-  return grants ? names.filter((name) => !grants.some(({vhost}) => vhost === name)) : []
-}
-
-/**
- * Checks that, after the planned `changes`, the user can see the shovels in `vhosts` on the new cluster (`client`).
- *
- * @throws NothingChanged (77)
- */
-export async function assertShovelsVisible(
-  client: HttpClient,
-  vhosts: readonly string[],
-  changes: readonly Change[] = [],
-): Promise<void> {
-  const {name: username} = await session.whoami(client)
-  const grantsAccess = ({kind, item, effects}: Change) =>
-    effects.grantee !== undefined || (kind === permission && item.user === username)
-  const granted = new Set(changes.filter(grantsAccess).map(vhostNameOf))
-  const hidden = (await listHiddenVhosts(client, vhosts)).find((name) => !granted.has(name))
-  if (hidden === undefined) return
-  const advice = changes.some(
-    ({kind, action, item}) => kind === vhostKind && action === 'create' && item.name === hidden,
-  )
-    ? 'To keep the permissions that the user gets by creating the virtual host, set RMQCTL_KEEP_CREATOR_PERMISSIONS=true.'
-    : `To grant them, run: rmqctl ${session.formatGrantCommand(client, hidden, username)}`
-  throw new NothingChanged(
-    `user '${username}' needs permissions in vhost '${hidden}' of the new cluster to see whether its shovels run. ${advice}`,
-    'noPermission',
+  await preflight(
+    old.client,
+    {purpose: 'run shovels with --no-create-user', permissions, ifNoEntry: 'refuse'},
+    old.name,
   )
 }

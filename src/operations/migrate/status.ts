@@ -1,6 +1,5 @@
-import {findFailingLinks} from './links.js'
+import {findFailingLinks, hiddenShovelReason} from './links.js'
 import type {LinkProgress} from './progress.js'
-import {listHiddenVhosts} from './requirements.js'
 import type {ClusterClients} from './sides.js'
 
 /** A queue whose shovel is not running or cannot be checked. `migrate status` prints these fields. */
@@ -13,9 +12,6 @@ export interface BlockedTransfer {
   reason: string
 }
 
-/** Why the API hides the state of a shovel, as a clause. */
-export const hiddenShovelReason = 'the user has no permissions in that virtual host on the new cluster'
-
 /** Whether a queue may still have messages to transfer to the active cluster. */
 export function isTransferPending(queue: LinkProgress): boolean {
   const inactive = queue.active === 'new' ? 'old' : 'new'
@@ -27,14 +23,11 @@ export async function listBlockedTransfers(
   clusters: ClusterClients,
   queues: readonly LinkProgress[],
 ): Promise<BlockedTransfer[]> {
-  const pending = queues.filter(isTransferPending)
-  const pendingVhosts = pending.map(({vhost}) => vhost)
-  const hiddenVhosts = await listHiddenVhosts(clusters.new, pendingVhosts)
-  const hidden = pending.filter(({vhost}) => hiddenVhosts.includes(vhost))
-  const visible = pending.filter(({vhost}) => !hiddenVhosts.includes(vhost))
-  const failures = await findFailingLinks(clusters, visible)
-  return [
-    ...hidden.map(({vhost, name}): BlockedTransfer => ({vhost, name, state: 'unknown', reason: hiddenShovelReason})),
-    ...failures.map(({link: {vhost, name}, reason}): BlockedTransfer => ({vhost, name, state: 'blocked', reason})),
-  ]
+  const failures = await findFailingLinks(clusters, queues.filter(isTransferPending))
+  return failures.map(({link: {vhost, name}, reason}) => ({
+    vhost,
+    name,
+    state: reason === hiddenShovelReason ? 'unknown' : 'blocked',
+    reason,
+  }))
 }

@@ -3,6 +3,7 @@ import * as shovels from '../../client/api/shovels.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {ignoreError} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
+import {keyOf} from '../../model/topology.js'
 import {filterByVhost, findIfVisible, listIfVisible, type Snapshot} from './snapshot.js'
 
 type Links = Pick<Snapshot, 'shovels' | 'links' | 'hidden'>
@@ -42,23 +43,31 @@ export const withLinks = (
   hidden: [...new Set([...snapshot.hidden, ...hidden])].sort(),
 })
 
-/** A defined shovel without a state is `not started`. If the broker cannot list the states, all are `unknown`. */
+/**
+ * A defined shovel without a state is `not started`, or `hidden` if the user may not see it. If the broker cannot list the
+ * states, all are `unknown`.
+ */
 async function listAllShovels(
   client: HttpClient,
   vhost: string | undefined,
   hidden: string[],
 ): Promise<Snapshot['shovels']> {
-  const resource = 'shovels that have not started'
-  const statuses = await shovels.list(client, vhost).catch(ignoreError(shovels.ShovelStatesUnavailable))
-  if (!statuses) {
-    const defined = await findIfVisible('shovels', shovels.listUnstarted(client, [], vhost), [])
+  const listed = await shovels.list(client, vhost).catch(ignoreError(shovels.ShovelStatesUnavailable))
+  const defined = await findIfVisible(
+    'shovels that have not started',
+    shovels.listDefined(client, vhost),
+    listed ? hidden : [],
+  )
+  if (!listed) {
     // Otherwise the cause is a static shovel, or one that the user may not see.
     const suspects = defined && (defined.length > 0 || vhost !== undefined) ? defined : [{name: '(unknown)'}]
     return suspects.map((shovel) => ({...shovel, state: 'unknown'}))
   }
-  const unstarted = await findIfVisible(resource, shovels.listUnstarted(client, statuses, vhost), hidden)
-  if (!unstarted) hidden.push(resource)
-  return [...statuses, ...(unstarted ?? []).map((shovel) => ({...shovel, state: 'not started'}))]
+  const {statuses, hiddenVhosts} = listed
+  const startedKeys = new Set(statuses.map((status) => keyOf({vhost: '', ...status})))
+  const unlisted = (defined ?? []).filter((shovel) => !startedKeys.has(keyOf(shovel)))
+  const toState = (name: string) => (hiddenVhosts.includes(name) ? 'hidden' : 'not started')
+  return [...statuses, ...unlisted.map((shovel) => ({...shovel, state: toState(shovel.vhost)}))]
 }
 
 /**

@@ -317,16 +317,6 @@ async function fetchQueues(
   return addBlockedCounts(client, requestPath, await listAtPath(client, requestPath, fields, {source: 'queue'}))
 }
 
-/**
- * Whether a monitoring user lacks permissions in some virtual hosts: `GET /api/overview`. Every virtual host has exchanges,
- * so one is inaccessible if the snapshot has fewer exchanges than the overview's cluster-wide total.
- */
-export async function hasInaccessibleVhosts(client: HttpClient, {exchanges}: Snapshot): Promise<boolean> {
-  const caller = await session.whoami(client)
-  if (session.isAdministrator(caller) || !session.canMonitor(caller)) return false
-  return exchanges.length < (await overview.countObjects(client, 'exchanges'))
-}
-
 /** Sets `consumers` on each available queue. It changes the queues in place, because copies take much more memory. */
 function setConsumerCounts(queues: readonly QueueSnapshot[], consumers: readonly ConsumerSnapshot[]): void {
   const counts = countBy(consumers, ({queue}) => keyOf(queue))

@@ -1,13 +1,6 @@
-import {parseUri} from '../../client/api/shovels.js'
+import {listUris, parseUri} from '../../lib/amqp_uri.js'
 import {ToolError} from '../../lib/errors.js'
-import {isObject, type Json, type JsonObject} from '../../lib/json.js'
-
-/** Lists the URIs in the value of a runtime parameter. Each member of an upstream set may have its own. */
-export function listUris(value: Json | undefined, field = ''): {field: string; uri: string}[] {
-  if (Array.isArray(value)) return value.flatMap((each) => listUris(each, field))
-  if (isObject(value)) return Object.entries(value).flatMap(([name, each]) => listUris(each, name))
-  return /^(?:src-|dest-)?uri$/.test(field) ? [{field, uri: String(value)}] : []
-}
+import {isObject, type JsonObject} from '../../lib/json.js'
 
 const isLink = ({component}: JsonObject) => /^(?:shovel$|federation-)/.test(String(component))
 

@@ -1,4 +1,4 @@
-import {parseUri} from '../../client/api/shovels.js'
+import {parseUri} from '../../lib/amqp_uri.js'
 import {isObject, type Json} from '../../lib/json.js'
 import {type Messages, toBoundMessages} from '../../model/binding_match.js'
 import {findArrivalRisks} from '../../model/risks/arrivals.js'

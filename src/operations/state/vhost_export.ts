@@ -1,8 +1,7 @@
 import {getItems, mapItems, vhostCategories} from '../../client/api/definitions/items.js'
-import {parseUri} from '../../client/api/shovels.js'
+import {listUris, parseUri} from '../../lib/amqp_uri.js'
 import {ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
-import {listUris} from './link_uris.js'
 
 /**
  * Renames the only virtual host of an export to `vhost`.

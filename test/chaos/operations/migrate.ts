@@ -77,10 +77,7 @@ const awaitUnused = (old: Broker, vhost: string) =>
 /** Writes a configuration file with the profiles `cluster` and `peer`, and returns its path. */
 async function writeProfiles(round: Round, peer: Broker): Promise<string> {
   const formatProfile = (name: string, urls: string[]) => `[${name}]\nurl = ${JSON.stringify(urls)}\n`
-  const profiles = [
-    formatProfile('cluster', await round.listUrls()),
-    formatProfile('peer', [await round.proxies.urlOf(peer)]),
-  ]
+  const profiles = [formatProfile('cluster', await round.listUrls()), formatProfile('peer', [await round.urlOf(peer)])]
   const path = join(round.directory, 'config.toml')
   writeFileSync(path, profiles.join('\n'), {mode: 0o600})
   return path

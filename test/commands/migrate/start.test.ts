@@ -165,8 +165,8 @@ describe('migrate start', () => {
     ['it is an expiring delay queue', withQueues(delay), withQueues(delay), []],
     ['When it is running', withQueues(celery), withQueues({...celery, state: 'down'}), []],
     [
-      'needs permissions',
-      {...withQueues(celery), '/api/users': [{name: 'guest', tags: []}]},
+      'lacks permissions',
+      {...withQueues(celery), '/api/permissions/%2F/guest': undefined, '/api/users': [{name: 'guest', tags: []}]},
       withQueues(celery),
       ['--no-create-user'],
     ],

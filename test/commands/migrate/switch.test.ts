@@ -278,7 +278,7 @@ describe('migrate switch', () => {
     const running = {vhost: '/', name: 'rmqctl-migrate-a', state: 'running', node: 'n'}
     const requests = nock('http://green:15672')
       .defaultReplyHeaders({vary: 'origin'})
-      .get('/api/shovels')
+      .get('/api/shovels/%2F')
       .reply(
         200,
         states.map((state) => ({...running, ...state})),

@@ -1,16 +1,12 @@
-import {once} from 'node:events'
-import type {IncomingMessage} from 'node:http'
-import {text} from 'node:stream/consumers'
-import {setTimeout as sleep} from 'node:timers/promises'
 import {afterEach, describe, expect, it, onTestFinished} from 'vitest'
 import {callApi} from '../../helpers/broker/api.js'
 import type {Broker} from '../../helpers/broker/index.js'
-import {passThrough, respondWith} from '../../helpers/intercepting_proxy.js'
+import {passThrough} from '../../helpers/intercepting_proxy.js'
 import {startNode} from '../../helpers/live/dedicated_brokers.js'
 import {putBehindProxy} from '../../helpers/live/proxy.js'
 import {sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
 import {writeTemporaryFile} from '../../helpers/stub_broker.js'
 
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
@@ -129,7 +125,6 @@ describe('a refusal for a missing permission names the command that cures it', (
     ['publish_message', '--routing-key', 'q', 'text'],
     ['apply', '-', '--prune'],
   ]
-  const others = [['set_parameter', 'shovel', 's', shovel], ['shovel_status']]
   const reads = [
     ['list_queues'],
     ['describe_queue', 'q'],
@@ -139,8 +134,12 @@ describe('a refusal for a missing permission names the command that cures it', (
   ]
 
   it.each([
-    ['an administrator without permissions', 'administrator', undefined, [...changes, ...others]],
-    ['a policymaker without permissions', 'policymaker', undefined, [...changes, ...reads]],
+    [
+      'a policymaker without permissions',
+      'policymaker',
+      undefined,
+      [...changes, ...reads, ['set_parameter', 'shovel', 's', shovel]],
+    ],
     ['a policymaker with other permissions', 'policymaker', '^x', changes],
   ])('for %s', async (_, tags, pattern, commands) => {
     await apply(broker, {vhosts, queues})
@@ -152,175 +151,6 @@ describe('a refusal for a missing permission names the command that cures it', (
       expect.soft(exitCode, args.join(' ')).not.toBe(0)
       expect.soft(stdout + stderr, args.join(' ')).toContain(command)
     }
-  })
-})
-
-describe('purge_queue and delete_queue in compatibility mode, for an administrator without permissions', () => {
-  const leftover = {configure: '', write: '', read: '(?#rmqctl-temporary-1)^q$'}
-  const listQueues = async () => (await send('GET', '/queues/new?columns=name')) as {name: string}[]
-  const isQueueChange = ({method, url = ''}: IncomingMessage) => method === 'DELETE' && url.startsWith('/api/queues/')
-
-  async function createQueues(names: string[], type = 'classic') {
-    await runRmqctl(broker, ['add_vhost', 'new'])
-    const queue = {vhost: 'new', durable: true, auto_delete: false, arguments: {'x-queue-type': type}}
-    await send('POST', '/definitions', {queues: names.map((name) => ({...queue, name}))})
-  }
-
-  it.each([
-    ['purge_queue', 'read', 'classic'],
-    ['purge_queue', 'read', 'quorum'],
-    ['delete_queue', 'configure', 'classic'],
-    ['delete_queue', 'configure', 'quorum'],
-  ])('%s holds only the %s right on its %s queue, and only while it acts', async (command, access, type) => {
-    await createQueues(['ä.(q)*'], type)
-    let meanwhile: unknown
-    const proxy = await putBehindProxy(broker, async (request, response, proxy) => {
-      if (isQueueChange(request)) meanwhile = await listPermissions()
-      return passThrough(request, response, proxy)
-    })
-    expect(await runRmqctl(proxy, [command, '-p', 'new', 'ä.(q)*'])).toMatchObject({exitCode: 0, stderr: ''})
-    const pattern = expect.stringMatching(/^\(\?#rmqctl-temporary-\w+\)\^ä\\\.\\\(q\\\)\\\*\$$/)
-    expect(meanwhile).toEqual([{...fullAccess, configure: '', write: '', read: '', [access]: pattern}])
-    expect(await listPermissions()).toEqual([])
-    expect(await listQueues()).toHaveLength(command === 'purge_queue' ? 1 : 0)
-  })
-
-  it('do not grant anything under the name rmqctl', async () => {
-    await createQueues(['q'])
-    expect(await runRmqctl(broker, ['delete_queue', '-p', 'new', 'q'], asRmqctl)).toMatchObject({exitCode: 77})
-    expect(await listQueues()).toHaveLength(1)
-  })
-
-  it('remove the entry after a failure', async () => {
-    await createQueues(['q'], 'stream')
-    expect(await runRmqctl(broker, ['purge_queue', '-p', 'new', 'q'])).toMatchObject({exitCode: 69})
-    expect(await listPermissions()).toEqual([])
-  })
-
-  it('remove the entry after the timeout', async () => {
-    await createQueues(['q'])
-    const proxy = await putBehindProxy(broker, (request, response, proxy) =>
-      isQueueChange(request) ? undefined : passThrough(request, response, proxy),
-    )
-    expect(await runRmqctl(proxy, ['purge_queue', '-p', 'new', 'q', '--timeout', '3'])).toMatchObject({exitCode: 75})
-    expect(await listPermissions()).toEqual([])
-  })
-
-  it.each([
-    ['grant', ({method}: IncomingMessage) => method === 'PUT'],
-    ['deletion', isQueueChange],
-  ])('remove the entry after Ctrl-C during the %s', async (step, isInterrupted) => {
-    await createQueues(['q'])
-    const proxy = await putBehindProxy(broker, async (request, response, proxy) => {
-      if (!isInterrupted(request)) return passThrough(request, response, proxy)
-      child.kill('SIGINT')
-      if (step === 'grant') await passThrough(request, response, proxy)
-    })
-    const child = spawnRmqctl(proxy, ['delete_queue', '-p', 'new', 'q'])
-    expect(await once(child, 'close')).toEqual([null, 'SIGINT'])
-    expect(await listPermissions()).toEqual([])
-    expect(await listQueues()).toHaveLength(1)
-  })
-
-  it('keep the queue after Ctrl-C, although the right lasts until its removal', async () => {
-    await createQueues(['q'])
-    let startRemoval: () => void
-    const removalStarted = new Promise<void>((resolve) => {
-      startRemoval = resolve
-    })
-    const proxy = await putBehindProxy(broker, async (request, response, proxy) => {
-      if (request.method === 'GET' && request.url?.startsWith('/api/queues/')) {
-        child.kill('SIGINT')
-        await removalStarted
-      } else if (request.method === 'DELETE' && !isQueueChange(request)) {
-        startRemoval()
-        await sleep(1000)
-      }
-      return passThrough(request, response, proxy)
-    })
-    const child = spawnRmqctl(proxy, ['delete_queue', '-p', 'new', 'q'])
-    expect(await once(child, 'close')).toEqual([null, 'SIGINT'])
-    expect(await listPermissions()).toEqual([])
-    expect(await listQueues()).toHaveLength(1)
-  })
-
-  it('say so if the entry cannot be removed', async () => {
-    await createQueues(['q'])
-    const proxy = await putBehindProxy(broker, (request, response, proxy) => {
-      const isRemoval = request.method === 'DELETE' && !isQueueChange(request)
-      return (isRemoval ? respondWith(403) : passThrough)(request, response, proxy)
-    })
-    const child = spawnRmqctl(proxy, ['purge_queue', '-p', 'new', 'q'])
-    const [stderr, [exitCode]] = await Promise.all([text(child.stderr), once(child, 'close')])
-    expect([exitCode, stderr]).toEqual([0, expect.stringContaining('run: rmqctl clear_permissions -p new guest\n')])
-  })
-
-  it('say so if the grant may arrive after the timeout', async () => {
-    await createQueues(['q'])
-    const proxy = await putBehindProxy(broker, (request, response, proxy) =>
-      request.method === 'PUT' ? undefined : passThrough(request, response, proxy),
-    )
-    expect(await runRmqctl(proxy, ['purge_queue', '-p', 'new', 'q', '--timeout', '3'])).toMatchObject({
-      exitCode: 75,
-      stderr: expect.stringContaining('run: rmqctl clear_permissions -p new guest\n'),
-    })
-  })
-
-  it.each(['q', 'other'])('remove an entry that was left behind, when they act on %s', async (name) => {
-    await createQueues(['q', 'other'])
-    await send('PUT', '/permissions/new/guest', leftover)
-    expect(await runRmqctl(broker, ['purge_queue', '-p', 'new', name])).toMatchObject({exitCode: 0})
-    expect(await listPermissions()).toEqual([])
-  })
-
-  it.each([
-    ['before the command', () => true],
-    ['just before the grant', ({method}: IncomingMessage) => method === 'PUT'],
-    ['while the command acts', isQueueChange],
-  ])('leave an entry alone that a person has set %s', async (_, isDue) => {
-    await createQueues(['q'])
-    const personal = {...fullAccess, configure: '^other$'}
-    let isSet = false
-    const proxy = await putBehindProxy(broker, async (request, response, proxy) => {
-      if (!isSet && isDue(request)) {
-        isSet = true
-        await send('PUT', '/permissions/new/guest', personal)
-      }
-      return passThrough(request, response, proxy)
-    })
-    expect(await runRmqctl(proxy, ['delete_queue', '-p', 'new', 'q'])).toMatchObject({exitCode: 77})
-    expect(await listPermissions()).toEqual([personal])
-  })
-
-  it('try again if a parallel run has removed the entry', async () => {
-    await createQueues(['q'])
-    let attemptCount = 0
-    const proxy = await putBehindProxy(broker, async (request, response, proxy) => {
-      if (isQueueChange(request) && ++attemptCount === 1) await send('DELETE', '/permissions/new/guest')
-      return passThrough(request, response, proxy)
-    })
-    expect(await runRmqctl(proxy, ['delete_queue', '-p', 'new', 'q'])).toMatchObject({exitCode: 0})
-    expect([await listQueues(), await listPermissions()]).toEqual([[], []])
-  })
-
-  it('succeed if a parallel run removes its entry while the broker reads it', async () => {
-    await createQueues(['q'])
-    let readCount = 0
-    const proxy = await putBehindProxy(broker, (request, response, proxy) => {
-      const isRead = request.method === 'GET' && request.url === '/api/permissions/new/guest'
-      if (!isRead || ++readCount > 2) return passThrough(request, response, proxy)
-      return response.writeHead(200, {'content-type': 'application/json'}).end('"none"')
-    })
-    expect(await runRmqctl(proxy, ['delete_queue', '-p', 'new', 'q'])).toMatchObject({exitCode: 0, stderr: ''})
-    expect([await listQueues(), await listPermissions()]).toEqual([[], []])
-  })
-
-  it('succeed in parallel', async () => {
-    const names = Array.from({length: 12}, (_, index) => `q${index}`)
-    await createQueues(names)
-    const outcomes = await Promise.all(names.map((name) => runRmqctl(broker, ['delete_queue', '-p', 'new', name])))
-    expect(outcomes.filter(({exitCode}) => exitCode !== 0)).toEqual([])
-    expect([await listQueues(), await listPermissions()]).toEqual([[], []])
   })
 })
 
@@ -352,14 +182,11 @@ it('apply grants permissions only after a concurrent run has removed the automat
   expect(await listPermissions()).toEqual([fullAccess])
 })
 
-it('apply fills a new virtual host on 3.6.15 only if it grants the caller permissions', async () => {
+it('apply fills a new virtual host on 3.6.15, where its creator gets no permissions', async () => {
   const old = await startNode({version: '3.6.15'})
   onTestFinished(() => old.stop())
-  expect(await apply(old, {vhosts, queues})).toMatchObject({
-    exitCode: 77,
-    stderr: expect.stringMatching(/nothing was changed: .*'new'.*'guest'/),
-  })
-  expect(await sendRequest(old, 'GET', '/vhosts')).toHaveLength(1)
-  expect(await apply(old, {vhosts, queues, permissions: [fullAccess]})).toMatchObject({exitCode: 0})
+  expect(await apply(old, {vhosts, queues})).toMatchObject({exitCode: 0})
+  expect(await sendRequest(old, 'GET', '/vhosts/new/permissions')).toEqual([])
+  await sendRequest(old, 'PUT', '/permissions/new/guest', fullAccess)
   expect(await sendRequest(old, 'GET', '/queues/new')).toHaveLength(1)
 })

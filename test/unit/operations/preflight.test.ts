@@ -129,7 +129,6 @@ describe('the requirements', () => {
     ['a move', 'current message counts', moveRequirements, version('3.7.28')],
     ['a requeue', 'x- headers', sortingRequirements, version('3.9.29')],
     ['a restart', 'must list clients', restartRequirements, noStatistics],
-    ['a new virtual host', 'needs permissions', {newVhosts: ['web']}, {...version('3.6.15'), ...restricted}],
     [
       'a new queue',
       'raise max-queues',

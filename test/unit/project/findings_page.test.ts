@@ -1,5 +1,6 @@
 import {expect, it} from 'vitest'
 
+import {accessRules} from '../../../src/operations/diagnostics/access.js'
 import {healthRules} from '../../../src/operations/diagnostics/health/index.js'
 import {upgradeRules} from '../../../src/operations/diagnostics/upgrade/index.js'
 import {interruptionRules} from '../../../src/operations/replace/interrupted.js'
@@ -7,7 +8,7 @@ import {pages} from '../../helpers/pages.js'
 
 // Scripts rely on these names: changing a row of the page is a breaking change.
 it.each([
-  ['Health rules', [...healthRules, ...Object.values(interruptionRules)]],
+  ['Health rules', [...healthRules, ...Object.values({...interruptionRules, ...accessRules})]],
   ['Upgrade rules', upgradeRules],
 ])('docs/reference/findings.md has the names and categories of all %s', (heading, rules) => {
   const section = pages['docs/reference/findings.md']?.split('\n## ').find((text) => text.startsWith(heading)) ?? ''

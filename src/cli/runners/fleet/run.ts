@@ -161,7 +161,7 @@ async function runAll({io, signal}: Context, runs: readonly ClusterRun[]): Promi
 /** Prints the output of all clusters: lists are merged into one, and other output is printed per cluster. */
 async function printAll(context: Context, runs: readonly ClusterRun[], format?: string): Promise<void> {
   const {io} = context
-  const first = runs.find(({exitCode}) => exitCode === exitCodes.success)
+  const first = runs.find(({exitCode, items}) => exitCode === exitCodes.success || items.length > 0)
   const items = runs.flatMap((run) => run.items)
   if (first?.command instanceof ListCommand) await first.command.printMerged(context, items)
   else if (format === 'json')

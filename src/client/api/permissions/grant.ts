@@ -26,3 +26,6 @@ export const find = async (client: HttpClient, vhost: string, username: string) 
 /** Whether permissions allow everything, like those that the API grants the creator of a virtual host. */
 export const isFullAccess = ({configure, write, read}: Permissions) =>
   [configure, write, read].every((pattern) => pattern === '.*')
+
+/** The patterns of an entry that shows a user the contents of a virtual host, but lets it use no queue or exchange. */
+export const noRights = ['^$', '^$', '^$']

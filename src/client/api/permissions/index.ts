@@ -19,6 +19,7 @@ import * as users from '../users/index.js'
 import {nodeSupports} from '../versions.js'
 import * as vhosts from '../vhosts/index.js'
 import {find, type Grant, type Grantee, type Permissions} from './grant.js'
+import {isLeftover, isTemporary, omitTemporary} from './marker.js'
 
 export {find, type Grant, type Permissions}
 
@@ -34,21 +35,25 @@ export type TopicGrant = TopicPermissions & Grantee
 type Resource = 'permissions' | 'topic-permissions'
 
 /** Lists the permissions of all users in all virtual hosts: `GET /api/permissions` (administrators only). */
-export const list = (client: HttpClient) => client.list<Grant>('/permissions')
+export const list = async (client: HttpClient) => omitInUse(client, await client.list<Grant>('/permissions'))
 
 /** Lists the topic permissions of all users in all virtual hosts: `GET /api/topic-permissions` (administrators only). */
 export const listTopics = (client: HttpClient) => emptyIfUnsupported(client.list<TopicGrant>('/topic-permissions'))
 
 /** Lists the permissions in a virtual host: `GET /api/vhosts/{vhost}/permissions`. Throws VhostNotFound (65). */
-export const listInVhost = (client: HttpClient, vhost: string) =>
-  listGrants<Grant>(client, 'permissions', 'vhost', vhost)
+export const listInVhost = async (client: HttpClient, vhost: string) =>
+  omitInUse(client, await listGrants<Grant>(client, 'permissions', 'vhost', vhost))
 
 /** Lists the permissions of a user: `GET /api/users/{user}/permissions`. Throws UserNotFound (69). */
-export const listForUser = (client: HttpClient, username: string) =>
-  listGrants<Grant>(client, 'permissions', 'user', username)
+export const listForUser = async (client: HttpClient, username: string) =>
+  omitInUse(client, await listGrants<Grant>(client, 'permissions', 'user', username))
+
+/** Removes the temporary entries of running commands from a list. Those that a killed one has left stay visible. */
+export const omitInUse = <T extends object>(client: HttpClient, entries: readonly T[]): T[] =>
+  entries.filter((entry) => !isTemporary(entry) || isLeftover(entry, client.brokerTime))
 
 /**
- * Lists the permissions of the authenticated user, who must be an administrator: `GET /api/users/{user}/permissions`,
+ * Lists the lasting permissions of the authenticated user, who must be an administrator: `GET /api/users/{user}/permissions`,
  * or `GET /api/permissions/{vhost}/{user}` for each of up to `maxNamedObjects` `vhostNames`.
  *
  * @returns `undefined` for a user of another backend, such as OAuth 2, whose permissions the API does not know
@@ -62,7 +67,8 @@ export async function findOwn(client: HttpClient, vhostNames?: readonly string[]
     // On 3.x, only this request tells a user of another backend from one without permissions.
     return grants.length > 0 || (await users.exists(client, name)) ? grants : undefined
   }
-  return (vhostNames ? findInVhosts(vhostNames) : listAll()).catch(ignoreError(UserNotFound))
+  const grants = await (vhostNames ? findInVhosts(vhostNames) : listAll()).catch(ignoreError(UserNotFound))
+  return grants && omitTemporary(grants)
 }
 
 /** Lists topic permissions: `GET /api/vhosts/{vhost}/topic-permissions`. Throws VhostNotFound (65). */

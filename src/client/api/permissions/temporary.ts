@@ -1,78 +1,168 @@
-import {ignoreStatus, onStatus, ToolError} from '../../../lib/errors.js'
-import {poll} from '../../../lib/poll.js'
-import {escapePattern} from '../../../lib/text.js'
-import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
-import {writeIf} from '../../http/revalidation.js'
-import {find, type Grant, type Permissions} from './grant.js'
+import {clock} from '../../../lib/clock.js'
+import {getOrCompute} from '../../../lib/collections.js'
+import {HttpError, ignoreError, isForbidden, ToolError} from '../../../lib/errors.js'
+import {mapConcurrently} from '../../../lib/parallel.js'
+import type {Access, AccessOptions, AccessProvider, HttpClient} from '../../http/client.js'
+import type {HttpRequest} from '../../http/endpoint.js'
+import {DryRunEnd} from '../../http/guards.js'
+import {findVhost, MissingPermission} from '../../http/missing_permission.js'
+import {listNeeds, type VhostNeeds} from '../../http/needs.js'
+import {isAddressable} from '../../http/path.js'
+import * as session from '../session/index.js'
+import {TemporaryEntry} from './temporary_entry.js'
 
-/** A comment in the pattern marks an entry as rmqctl's, and its random number tells parallel runs apart. */
-const marker = /^\(\?#rmqctl-temporary-\w+\)/
-
-/** How long an entry of another run may stay the same before it counts as left behind. */
-const leftoverAfterMs = 2000
-
-/** How long to wait while other runs take turns. */
-const turnTimeoutMs = 60_000
-
-/** Whether rmqctl has set permissions for the duration of one command. */
-export const isTemporary = ({configure, read}: Permissions): boolean => marker.test(configure + read)
-
-const isSameEntry = (one: Permissions | undefined, other: Permissions) =>
-  one?.configure === other.configure && one.write === other.write && one.read === other.read
-
-/** Defines permissions that give one right on one queue, and that `isTemporary` recognises. */
-export function defineTemporary(access: 'configure' | 'read', queue: string): Permissions {
-  const pattern = `(?#rmqctl-temporary-${Math.random().toString(36).slice(2)})^${escapePattern(queue)}$`
-  return {configure: '', write: '', read: '', [access]: pattern}
+/** The parts of a command's `Context` that this module uses. */
+interface Host {
+  /** Whether nothing may be written, even by a command that only reads. */
+  isDryRun(): boolean
+  /** See `Settings`. */
+  mayResume: boolean
+  shutdown: {addFinalHook(hook: () => Promise<void>): () => void; stopIfTerminating(): Promise<void>}
+  io: {alert(...lines: string[]): void}
 }
+
+/** Time limits in seconds. They are separate from --timeout, since an entry must be removed after that has expired too. */
+const timeouts = {grant: 120, removal: 10, leftoverCheck: 2}
+
+/** How often a request is repeated with the same entry, which may not have reached every node yet. */
+const maxRepetitions = 2
 
 /**
- * Stores temporary permissions, unless the user has an entry that a person has set: `GET` and
- * `PUT /api/permissions/{vhost}/{user}`. A user has one entry per virtual host, so parallel runs take turns. An entry that was
- * left behind is removed. If it was in use after all, its run is refused at worst, and tries again.
- *
- * @throws ToolError (75) if other runs keep the entry busy for a minute
+ * rabbitmqctl needs no permissions, so an internal administrator without an entry in a virtual host gets a temporary one
+ * there when the broker refuses a request. A refused request has no effect, and is repeated.
  */
-export async function addTemporary(client: HttpClient, grant: Grant, signal: AbortSignal): Promise<void> {
-  const findEntry = () => find(client, grant.vhost, grant.user)
-  const intervalMs = () => 20 + Math.random() * 200
-  const tryToAdd = async () => {
-    const entry = await findEntry()
-    if (!entry) return create(client, grant)
-    if (!isTemporary(entry) || isSameEntry(entry, grant)) return true
-    const isChanged = (current: Grant | undefined) => !isSameEntry(current, entry)
-    const latest = await poll(findEntry, {
-      initial: entry,
-      until: isChanged,
-      intervalMs,
-      timeoutMs: leftoverAfterMs,
-      signal,
-    })
-    if (!isChanged(latest)) await removeTemporary(client, entry)
-    return false
+export class TemporaryPermissions implements AccessProvider {
+  readonly #host: Host
+  /** The virtual hosts in which to remove an entry at the end, each with the last client that has used it. */
+  readonly #used = new Map<string, HttpClient>()
+  readonly #entries = new Map<string, TemporaryEntry>()
+  #removeHook: (() => void) | undefined
+  #releases: Promise<unknown> = Promise.resolve()
+  #isClosed = false
+
+  constructor(host: Host) {
+    this.#host = host
   }
-  if ((await poll(tryToAdd, {until: Boolean, intervalMs, timeoutMs: turnTimeoutMs, signal})) || signal.aborted) return
-  throw new ToolError(
-    `other runs keep changing the permissions of user '${grant.user}' in vhost '${grant.vhost}'.`,
-    'temporary',
-  )
+
+  async send<T>(client: HttpClient, request: HttpRequest, send: () => Promise<T>): Promise<T> {
+    // Afterwards the credentials may no longer work, and a renewal could overwrite what the command has set.
+    if (this.#used.size > 0 && (await mayChangeOwnAccount(client, request))) await this.#release()
+    const triedIds: string[] = []
+    for (;;) {
+      await this.#host.shutdown.stopIfTerminating()
+      try {
+        const response = await send()
+        this.#recordUse(client, request)
+        return response
+      } catch (error) {
+        const ids = await this.#cure(client, await listRefusedNeeds(client, request, error))
+        const repetitions = triedIds.filter((each) => each === ids).length
+        if (ids === '' || repetitions === maxRepetitions) throw error
+        if (repetitions > 0) await clock.sleep(100)
+        triedIds.push(ids)
+      }
+    }
+  }
+
+  async hold(client: HttpClient, vhost: string, options: AccessOptions): Promise<Access> {
+    const {rights, mustOwn = false, maxWaitMs = timeouts.grant * 1000} = options
+    try {
+      const user = await findEligibleUser(client)
+      await this.#host.shutdown.stopIfTerminating()
+      if (user === undefined || !isAddressable(vhost) || this.#isClosed) return 'unavailable'
+      this.#used.set(vhost, client)
+      this.#removeHook ??= this.#host.shutdown.addFinalHook(() => this.#release())
+      const entry = getOrCompute(this.#entries, vhost, () => new TemporaryEntry(vhost, user))
+      const id = await entry.hold(this.#detach(client, Math.min(client.remainingMs, maxWaitMs) / 1000), rights, mustOwn)
+      return id === undefined ? 'lasting' : {id}
+    } catch (error) {
+      if (error instanceof DryRunEnd) return 'dryRun'
+      // The virtual host or the internal user does not exist (400), or a gateway refuses the request.
+      if (error instanceof HttpError || isForbidden(error)) return 'unavailable'
+      if (!(error instanceof ToolError)) throw error
+      throw new ToolError(`temporary permissions in vhost '${vhost}' could not be set: ${error.summary}.`, error.exit)
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await this.#release()
+    await this.#host.shutdown.stopIfTerminating()
+    this.#removeHook?.()
+  }
+
+  #recordUse(client: HttpClient, request: HttpRequest): void {
+    const vhost = this.#host.mayResume ? findVhost(request.path) : listNeeds(request)[0]?.vhost
+    if (vhost !== undefined) this.#used.set(vhost, client)
+  }
+
+  /** Returns the IDs of the temporary entries with which a refused request may succeed, or '' if there are none. */
+  async #cure(client: HttpClient, refused: readonly VhostNeeds[]): Promise<string> {
+    let ids = ''
+    for (const {vhost, needs} of refused) {
+      const access = await this.hold(client, vhost, {rights: needs.length > 0 ? 'all' : 'none'})
+      if (access === 'dryRun') client.warn(`a dry run sets no temporary permissions in vhost '${vhost}'.`)
+      if (typeof access === 'object') ids += access.id
+    }
+    return ids
+  }
+
+  #detach(client: HttpClient, timeout: number): HttpClient {
+    return client.detach(timeout).withGuard(() => {
+      if (this.#host.isDryRun()) throw new DryRunEnd()
+    })
+  }
+
+  /** Also waits for earlier calls. */
+  async #release(): Promise<void> {
+    const used = [...this.#used].map(([vhost, client]) => ({vhost, client, entry: this.#entries.get(vhost)}))
+    this.#used.clear()
+    this.#entries.clear()
+    const users = new Map<HttpClient, Promise<string | undefined>>()
+    const release = async ({vhost, client, entry}: (typeof used)[number]) => {
+      const detached = this.#detach(client, entry ? timeouts.removal : timeouts.leftoverCheck)
+      try {
+        // A request may have succeeded only because a killed run has left its entry.
+        const name = entry?.user ?? (await getOrCompute(users, client.unguarded, () => findEligibleUser(detached)))
+        if (name !== undefined) await (entry ?? new TemporaryEntry(vhost, name)).release(detached)
+      } catch (error) {
+        if (error instanceof ToolError && entry?.wasWritten) this.#warnOfLeftover(client, entry, error)
+        else if (!(error instanceof DryRunEnd)) ignoreError(ToolError)(error)
+      }
+    }
+    this.#releases = Promise.all([this.#releases, mapConcurrently(used, release)])
+    await this.#releases
+  }
+
+  #warnOfLeftover(client: HttpClient, {vhost, user}: TemporaryEntry, error: ToolError): void {
+    this.#host.io.alert(
+      `Warning: temporary permissions may be left: ${error.summary}.`,
+      `To remove them, run: rmqctl ${client.formatCommand(['clear_permissions', '-p', vhost, user])}`,
+    )
+  }
 }
 
-/** Returns false if the user has an entry by now. With `If-None-Match`, the broker then responds with 412. */
-const create = (client: HttpClient, {vhost, user, ...patterns}: Grant): Promise<boolean> =>
-  client.put(path`/permissions/${vhost}/${user}`, patterns, {headers: {'if-none-match': '*'}}).then(
-    () => true,
-    // After a 400, the virtual host or the user does not exist, and the command reports what follows from that.
-    onStatus([400, 412], ({status}) => status === 400),
-  )
+/** Returns the user's name if it is an administrator whose permissions may be in the internal database. */
+async function findEligibleUser(client: HttpClient): Promise<string | undefined> {
+  if ('token' in (await client.login.getCredentials())) return undefined
+  const user = await session.whoami(client)
+  return session.isAdministrator(user) && user.is_internal_user !== false && isAddressable(user.name)
+    ? user.name
+    : undefined
+}
 
-/** Removes temporary permissions, unless they have been replaced: `GET` and `DELETE /api/permissions/{vhost}/{user}`. */
-export async function removeTemporary(client: HttpClient, grant: Grant): Promise<void> {
-  const {vhost, user} = grant
-  await writeIf(
-    client,
-    async () => isSameEntry(await find(client, vhost, user), grant),
-    (guarded) => guarded.delete(path`/permissions/${vhost}/${user}`),
-  ).catch(ignoreStatus(404))
+async function mayChangeOwnAccount(client: HttpClient, {method, path, body}: HttpRequest): Promise<boolean> {
+  if (method === 'GET' || !/^\/api\/(users|permissions|definitions|all-configuration)\b/.test(path)) return false
+  const login = await client.login.getCredentials()
+  if ('token' in login) return false
+  return path.endsWith(`/${encodeURIComponent(login.username)}`) || `${body}`.includes(JSON.stringify(login.username))
+}
+
+async function listRefusedNeeds(client: HttpClient, request: HttpRequest, error: unknown): Promise<VhostNeeds[]> {
+  const missing = MissingPermission.findInCauses(error)
+  if (missing) return missing.otherCause === 'reserved-name' ? [] : [missing]
+  if (!HttpError.is(error, 500) || !/\/publish$|^\/api\/parameters\//.test(request.path)) return []
+  // These two refusals become a 500 if they name a virtual host or a user with non-ASCII characters (4.2.5, 4.3.6).
+  const {username = ''} = (await client.login.getCredentials()) as {username?: string}
+  return listNeeds(request).filter(({vhost}) => /[^ -~]/.test(vhost + username))
 }

@@ -1,7 +1,6 @@
 import {ignoreStatus} from '../../../lib/errors.js'
 import type {HttpClient} from '../../http/client.js'
 import {isAddressable, path} from '../../http/path.js'
-import * as permissions from '../permissions/index.js'
 import {noStatistics} from '../statistics.js'
 import * as vhosts from '../vhosts/index.js'
 import * as session from './index.js'
@@ -35,21 +34,14 @@ export async function listAccessibleVhosts(client: HttpClient): Promise<Set<stri
 }
 
 /**
- * Finds the virtual hosts in which the user has permissions: `GET /api/users/{user}/permissions` for an administrator,
- * or `GET /api/exchanges` for a monitoring user. To any other user, the API lists only those anyway.
- *
- * @param visibleNames the result of `vhosts.listNames`
- * @returns `undefined` for an administrator of an external backend, whose permissions the API does not know
+ * Lists the virtual hosts that a monitoring user can see to exist, but has no entry in: `GET /api/vhosts` and
+ * `GET /api/exchanges`. An administrator sees the contents of all, and other users see only their own.
  */
-export async function findPermittedVhosts(
-  client: HttpClient,
-  visibleNames: readonly string[],
-): Promise<Set<string> | undefined> {
+export async function listHiddenVhosts(client: HttpClient, knownAccessible?: ReadonlySet<string>): Promise<string[]> {
   const user = await session.whoami(client)
-  if (visibleNames.length === 0 || !session.canMonitor(user)) return new Set(visibleNames)
-  if (!session.isAdministrator(user)) return listAccessibleVhosts(client)
-  const grants = await permissions.findOwn(client)
-  return grants && new Set(grants.map(({vhost}) => vhost))
+  if (session.isAdministrator(user) || !session.canMonitor(user)) return []
+  const accessible = knownAccessible ?? (await listAccessibleVhosts(client))
+  return (await vhosts.listNames(client)).filter((name) => !accessible.has(name))
 }
 
 /**

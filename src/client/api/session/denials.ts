@@ -1,7 +1,9 @@
 import {type Denial, ignoreError, ToolError} from '../../../lib/errors.js'
 import type {HttpClient} from '../../http/client.js'
 import type {MissingPermission} from '../../http/missing_permission.js'
+import type {Need} from '../../http/needs.js'
 import {find as findGrant, isFullAccess} from '../permissions/grant.js'
+import {isTemporary} from '../permissions/marker.js'
 import {exists as vhostExists} from '../vhosts/access.js'
 import {canMonitor, describeGrant, parseTags, whoami} from './index.js'
 
@@ -24,17 +26,22 @@ export async function findDenial(
 /**
  * Lists what cures a refusal, one line each: `GET /api/whoami`, and `GET /api/vhosts/{vhost}` or
  * `GET /api/permissions/{vhost}/{user}` if it may have another cause than a missing permission.
+ *
+ * @param commandNeeds what the command needs besides the refused request, including its temporary objects
  */
-export async function listRemedies(client: HttpClient, {vhost, otherCause}: MissingPermission) {
+export async function listRemedies(client: HttpClient, missing: MissingPermission, commandNeeds: readonly Need[] = []) {
+  const {vhost, otherCause, needs} = missing
   if (otherCause === 'reserved-name') return ["Names that start with 'amq.' are reserved. Choose another name."]
   const user = await whoami(client)
   // The API hides virtual hosts from a user without the monitoring tag.
   if (otherCause === 'missing-vhost' && canMonitor(user) && !(await vhostExists(client, vhost)))
     return [`Virtual host '${vhost}' does not exist.`]
   const grant = otherCause && (await findGrant(client, vhost, user.name).catch(ignoreError(ToolError)))
-  if (!grant) return [await describeGrant(client, vhost)]
-  if (otherCause !== 'connection-limit') return isFullAccess(grant) ? [] : [await describeGrant(client, vhost)]
   const limitAdvice = 'check max-connections with list_vhost_limits and list_user_limits, or send fewer at once.'
-  if (isFullAccess(grant)) return [`The user has permissions, but each such request opens a connection: ${limitAdvice}`]
-  return [await describeGrant(client, vhost), `If the user's permissions already match the name, ${limitAdvice}`]
+  const mayBeLimited = grant && otherCause === 'connection-limit'
+  if (grant && (isFullAccess(grant) || isTemporary(grant)))
+    return mayBeLimited ? [`The user has permissions, but each such request opens a connection: ${limitAdvice}`] : []
+  const ownNeeds = needs.filter(({pattern}) => commandNeeds.length === 0 || !/^rmqctl|\.rmqctl$/.test(pattern))
+  const advice = await describeGrant(client, vhost, [...commandNeeds, ...ownNeeds])
+  return mayBeLimited ? [advice, `If the user's permissions already match the name, ${limitAdvice}`] : [advice]
 }

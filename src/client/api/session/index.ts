@@ -1,6 +1,8 @@
 import {InvalidName, ignoreError, ToolError} from '../../../lib/errors.js'
 import {cachePerClient} from '../../http/cache.js'
 import type {HttpClient} from '../../http/client.js'
+import {accessKinds, type Need} from '../../http/needs.js'
+import {findLasting} from '../permissions/marker.js'
 
 export interface CurrentUser {
   name: string
@@ -60,20 +62,44 @@ export const isExternal = async (client: HttpClient): Promise<boolean> =>
   (await whoami(client)).is_internal_user === false || 'token' in (await client.login.getCredentials())
 
 /**
- * Says how the user gets permissions in a virtual host: `GET /api/whoami`. The sentence usually ends in a command, and then
- * has no full stop.
+ * Says how the user gets permissions in a virtual host: `GET /api/whoami`, and `GET /api/permissions/{vhost}/{user}` for an
+ * administrator. The sentence usually ends in a command, and then has no full stop.
+ *
+ * @param needs are added to an administrator's entry. Other users cannot read theirs, which the command would replace.
  */
-export async function describeGrant(client: HttpClient, vhost: string): Promise<string> {
+export async function describeGrant(client: HttpClient, vhost: string, needs: readonly Need[] = []): Promise<string> {
   const user = await whoami(client)
   if (await isExternal(client))
     return `Give user '${user.name}' permissions in vhost '${vhost}' in its authorisation backend, such as OAuth 2 scopes or LDAP.`
-  const role = isAdministrator(user) ? '' : ' as an administrator'
-  return `To grant all permissions in the virtual host${role}, run: rmqctl ${formatGrantCommand(client, vhost, user.name)}`
+  if (!isAdministrator(user))
+    return `To grant all permissions in the virtual host as an administrator, run: rmqctl ${formatGrantCommand(client, vhost, user.name)}`
+  const entry = await findLasting(client, vhost, user.name).catch(ignoreError(ToolError))
+  const patterns = accessKinds.map((access) =>
+    extendPattern(
+      entry?.[access] ?? '',
+      needs.filter((need) => need.access === access),
+    ),
+  )
+  return `To grant the permissions that this needs, run: rmqctl ${formatGrantCommand(client, vhost, user.name, patterns)}`
 }
 
-/** Formats the command that gives a user all permissions in a virtual host, without the leading `rmqctl`. */
-export const formatGrantCommand = (client: HttpClient, vhost: string, username: string): string =>
-  client.formatCommand(['set_permissions', '-p', vhost, username, '.*', '.*', '.*'])
+/** More names than this would make a suggested command unreadable. */
+const maxSuggestedNames = 20
+
+function extendPattern(current: string, needs: readonly Need[]): string {
+  const added = [...new Set(needs.map(({pattern}) => pattern))]
+  if (current === '.*' || added.includes('.*') || added.length > maxSuggestedNames) return '.*'
+  const alternatives = [current === '^$' ? '' : current, added.length > 0 ? `^(${added.join('|')})$` : '']
+  return [...new Set(alternatives)].filter(Boolean).join('|') || '^$'
+}
+
+/** Formats the command that sets a user's permissions in a virtual host, without the leading `rmqctl`. */
+export const formatGrantCommand = (
+  client: HttpClient,
+  vhost: string,
+  username: string,
+  patterns = ['.*', '.*', '.*'],
+): string => client.formatCommand(['set_permissions', '-p', vhost, username, ...patterns])
 
 /**
  * Throws InvalidName (65) for a name with a newline. For some requests the API acts as an AMQP client and strips

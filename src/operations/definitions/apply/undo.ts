@@ -1,5 +1,6 @@
 import * as overview from '../../../client/api/overview.js'
 import * as permissions from '../../../client/api/permissions/index.js'
+import {omitTemporary} from '../../../client/api/permissions/marker.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
@@ -47,7 +48,7 @@ async function fetchUserPermissions(client: HttpClient, name: string): Promise<D
   const grants = (await ignoreNotFound(permissions.listForUser(client, name))) ?? []
   const topicGrants = (await ignoreNotFound(permissions.listTopicsForUser(client, name))) ?? []
   return [
-    ...grants.map((item) => ({kind: permission, item})),
+    ...omitTemporary(grants).map((item) => ({kind: permission, item})),
     ...topicGrants.map((item) => ({kind: topicPermission, item})),
   ]
 }

@@ -1,4 +1,5 @@
 import * as permissions from '../../../client/api/permissions/index.js'
+import {findLasting, omitTemporary} from '../../../client/api/permissions/marker.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {itemSchema, type Kind, listAcrossVhosts} from './kind.js'
@@ -23,9 +24,10 @@ export const permission: Kind = {
     read: pattern,
   }),
   normalize: ({vhost, user, configure, write, read}) => ({vhost, user, configure, write, read}) as JsonObject,
-  list: (client, vhosts) => listAcrossVhosts(vhosts, (vhost) => permissions.listInVhost(client, vhost)),
-  listAll: permissions.list,
-  find: (client, {vhost, user}) => permissions.find(client, String(vhost), String(user)),
+  list: (client, vhosts) =>
+    listAcrossVhosts(vhosts, (vhost) => permissions.listInVhost(client, vhost).then(omitTemporary)),
+  listAll: (client) => permissions.list(client).then(omitTemporary),
+  find: (client, {vhost, user}) => findLasting(client, String(vhost), String(user)),
   create: (client, item) => permissions.set(client, String(item.vhost), String(item.user), toPermissions(item)),
   update: (client, item) => permissions.set(client, String(item.vhost), String(item.user), toPermissions(item)),
   remove: (client, {vhost, user}) => permissions.clear(client, String(vhost), String(user)),

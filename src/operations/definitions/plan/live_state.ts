@@ -1,3 +1,4 @@
+import {isTemporary as isTemporaryGrant} from '../../../client/api/permissions/marker.js'
 import * as session from '../../../client/api/session/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {getOrCompute, groupBy} from '../../../lib/collections.js'
@@ -146,6 +147,7 @@ export const fetchVhostContents = async (client: HttpClient, name: string): Prom
 
 /** Whether an object is, or refers to, a temporary or migration object of rmqctl. The live state omits such objects. */
 export const isInternalItem = (item: JsonObject) =>
+  isTemporaryGrant(item) ||
   [item.name, item.source, item.destination, item.user].some((name) => typeof name === 'string' && isRmqctlObject(name))
 
 /** Returns the virtual host and name of a queue or an exchange. */

@@ -1,5 +1,6 @@
 import type {Limits} from '../../../client/api/limits.js'
 import type {Grant} from '../../../client/api/permissions/index.js'
+import {checkLinkLogins} from '../../../client/api/permissions/link_logins.js'
 import * as session from '../../../client/api/session/index.js'
 import {checkLockout} from '../../../client/api/users/lockout.js'
 import type {HttpClient} from '../../../client/http/client.js'
@@ -14,18 +15,20 @@ import {countAdditionalQueues, queueReplacementRequirements} from '../../replace
 import {assertNoPartition} from '../../state/partitions.js'
 import {binding, exchange, parameter, permission, queue, user, vhost as vhostKind, vhostLimits} from '../kinds/index.js'
 import {mergeRaisedLimits} from '../kinds/vhost_limits.js'
-import {type Change, hasWrites, movesMessages, type Plan, type Recovery} from './plan.js'
+import {type Change, hasWrites, movesMessages, type Plan, type Recovery, vhostNameOf} from './plan.js'
 
 /**
  * Runs the preflight checks of a plan. Whether the version supports each object is checked during planning.
  *
+ * @param ifNoEntry see `Requirements`
  * @throws NothingChanged (69, 77) for an unmet requirement, (2) if the plan would lock out the last administrator
  */
-export async function preflightPlan(client: HttpClient, plan: Plan): Promise<void> {
+export async function preflightPlan(client: HttpClient, plan: Plan, ifNoEntry?: 'assume'): Promise<void> {
   const {name} = await session.whoami(client)
   try {
     for (const requirements of [...plan.recoveries.map(toRecoveryRequirements), ...listRequirements(plan, name)])
-      await preflight(client, requirements)
+      await preflight(client, {...requirements, ifNoEntry})
+    await checkLinks(client, plan, name)
   } catch (error) {
     if (!(error instanceof NothingChanged) || plan.recoveries.length === 0) throw error
     const notes = ['To roll the interrupted run back instead, add --abort.']
@@ -37,6 +40,17 @@ export async function preflightPlan(client: HttpClient, plan: Plan): Promise<voi
   await checkLockout(client, new Map(userChanges))
 }
 
+async function checkLinks(client: HttpClient, {changes}: Plan, username: string): Promise<void> {
+  const written = changes.filter(({action}) => action !== 'delete')
+  const grantsAccess = ({kind, item, effects}: Change) =>
+    effects.grantee !== undefined || (kind === permission && item.user === username)
+  const planned = {
+    newVhosts: written.filter(({kind}) => kind === vhostKind).map(vhostNameOf),
+    grantedVhosts: written.filter(grantsAccess).map(vhostNameOf),
+  }
+  for (const {kind, item} of written) if (kind === parameter) await checkLinkLogins(client, item, planned)
+}
+
 /** Predicts an error of `apply` that no flag overrides, such as a missing permission, with its redacted reason. */
 export async function predictFailure(
   client: HttpClient,
@@ -45,7 +59,7 @@ export async function predictFailure(
 ): Promise<{error: ToolError; reason: string} | undefined> {
   try {
     await assertNoPartition(client)
-    if (hasWrites(plan)) await preflightPlan(client, plan)
+    if (hasWrites(plan)) await preflightPlan(client, plan, 'assume')
     const blocker = plan.changes.find((change) => change.blocker !== undefined)?.blocker
     if (blocker !== undefined) throw new NothingChanged(endSentence(blocker))
     return undefined
@@ -68,10 +82,7 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
     ({kind, action, item}) => kind === permission && action !== 'delete' && item.user === username,
   )
   const plannedGrants = ownGrants.map(({item}) => item as Grant)
-  const filledVhosts = new Set(changes.filter(({kind}) => kind !== permission).map(({item}) => item.vhost))
-  const newVhosts = changes
-    .filter(({kind, action, item}) => kind === vhostKind && action === 'create' && filledVhosts.has(item.name))
-    .map(({item}) => String(item.name))
+  const newVhosts = changes.filter(({kind, action}) => kind === vhostKind && action === 'create').map(vhostNameOf)
   const replacements = changes.filter(({action}) => action === 'replace')
   const replacedQueueCounts = countBy(
     replacements.filter(({kind}) => kind === queue),
@@ -121,8 +132,6 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
     },
     {
       purpose: 'create objects',
-      newVhosts,
-      plannedGrants,
       additionalQueues: newQueues,
       raisedLimits: collectRaisedLimits(changes),
     },

@@ -17,14 +17,14 @@ import {HttpError, TimedOut} from '../../../lib/errors.js'
 import {prefetch} from '../../../lib/parallel.js'
 import {formatList} from '../../../lib/text.js'
 import {isTested, seriesOf, testedVersions} from '../../../model/capabilities.js'
-import type {Io} from '../../../output/io.js'
+import type {Context} from '../../../output/context.js'
 import {type ConnectivityResult, errorToResult, failedResult, okResult, warningResult} from './check_results.js'
 
 const maxSkewSeconds = 60
 
 /** Checks RabbitMQ's version and clock, encoded slashes and the user's access. Failures are returned as results. */
 export async function checkBroker(
-  io: Io,
+  context: Context,
   target: Target,
   settings: Settings,
   timeoutMs: number,
@@ -32,7 +32,7 @@ export async function checkBroker(
   const endpoint = new Endpoint(
     target,
     {...defaultLimits, connectMs: timeoutMs},
-    createHooks(io, settings),
+    createHooks(context.io, settings),
     new RetryDelays(),
   )
   const request = {
@@ -53,7 +53,7 @@ export async function checkBroker(
     }
     if (!attempt.response) return [errorToResult('http', attempt.error)]
     response = attempt.response
-    if (checkVersion(response)) userCheck = prefetch(checkUser(io, target, settings))
+    if (checkVersion(response)) userCheck = prefetch(checkUser(context, target, settings))
     pathResult = await checkEncodedSlash(endpoint, timeBudget, credentials)
   } catch (error) {
     return [errorToResult('user', error)]
@@ -124,8 +124,8 @@ function checkClock({header}: HttpResponse, sentAt: number): ConnectivityResult 
   return warningResult('clock', detail, 'synchronise both clocks with NTP: certificates and tokens depend on them')
 }
 
-async function checkUser(io: Io, target: Target, settings: Settings): Promise<ConnectivityResult[]> {
-  const client = connect(io, {...settings, targets: [target], retries: 0})
+async function checkUser(context: Context, target: Target, settings: Settings): Promise<ConnectivityResult[]> {
+  const client = connect(context, {...settings, targets: [target], retries: 0})
   try {
     const user = await session.whoami(client)
     const tags = session.parseTags(user.tags)
@@ -183,10 +183,7 @@ async function checkVhost(client: HttpClient, {vhost, hasVhost}: Settings, user:
   const grants = await ownGrants
   if (!grants) return okResult('vhost', `${name} exists; the permissions come from another authorization backend`)
   const grant = grants.find((candidate) => candidate.vhost === vhost)
-  if (!grant) {
-    const advice = `to publish, purge or delete, run ${session.formatGrantCommand(client, vhost, user.name)}`
-    return warningResult('vhost', `no permissions in ${name}`, advice)
-  }
+  if (!grant) return okResult('vhost', `${name} exists; rmqctl sets temporary permissions there when it needs them`)
   const {configure, write, read} = grant
   return okResult('vhost', `${name}: configure ${quote(configure)}, write ${quote(write)}, read ${quote(read)}`)
 }

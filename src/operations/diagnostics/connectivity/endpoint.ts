@@ -2,7 +2,7 @@ import type {Duplex} from 'node:stream'
 import {type ForwardProxy, isLoopback, type Target} from '../../../client/http/options.js'
 import {connectToProxy, proxyAuthHeaders} from '../../../client/http/proxied.js'
 import type {Settings} from '../../../config/resolve.js'
-import type {Io} from '../../../output/io.js'
+import type {Context} from '../../../output/context.js'
 import {checkBroker} from './broker.js'
 import {checkTls} from './certificates.js'
 import {type ConnectivityResult, errorToResult, okResult, warningResult} from './check_results.js'
@@ -14,14 +14,18 @@ const maxStepTimeout = 10
  * Checks one endpoint step by step, and stops at the first failure: DNS and TCP (or the tunnel), TLS, and the broker.
  * The TCP connection, the TLS handshake and the first request each time out after at most 10 seconds.
  */
-export async function checkEndpoint(io: Io, target: Target, settings: Settings): Promise<ConnectivityResult[]> {
+export async function checkEndpoint(
+  context: Context,
+  target: Target,
+  settings: Settings,
+): Promise<ConnectivityResult[]> {
   const timeoutMs = Math.min(settings.timeout ?? maxStepTimeout, maxStepTimeout) * 1000
   const results: ConnectivityResult[] = []
   for (const check of [checkNetwork, checkTransport]) {
     results.push(...(await check(target, timeoutMs)))
     if (results.some(({status}) => status === 'failed')) return results
   }
-  return [...results, ...(await checkBroker(io, target, settings, timeoutMs))]
+  return [...results, ...(await checkBroker(context, target, settings, timeoutMs))]
 }
 
 async function checkNetwork({url, proxy, tunnel}: Target, timeoutMs: number): Promise<ConnectivityResult[]> {

@@ -23,11 +23,12 @@ export interface Cancellation {
  * no further one starts. `move` gets a client without a deadline, so that it can watch that shovel after --timeout.
  */
 export async function withCancellation<T>(
-  {io, shutdown, signal}: Context,
+  context: Context,
   {timeout, ...settings}: Settings,
   move: (client: HttpClient, cancellation: Cancellation) => Promise<T>,
 ): Promise<T> {
-  const client = connect(io, settings)
+  const {io, shutdown, signal} = context
+  const client = connect(context, settings)
   const controller = new AbortController()
   const cancelTimer = timeout ? clock.setTimer(() => controller.abort(), timeout * 1000) : undefined
   const notice = 'Waiting for in-flight messages. Interrupt again to exit now; you must then run the command again.'

@@ -238,7 +238,7 @@ class ShovelMonitor {
 /**
  * Waits for the end of a shovel that is already defined, for example by a killed command. Warns of possible duplicates
  * if the shovel stalled, was disrupted, or took none of the source's ready messages. The broker may have stored the
- * shovel without starting it; see `shovels.listUnstarted`.
+ * shovel without starting it; see `shovels.listDefined`.
  *
  * @throws ToolError as `waitForShovel` does, except IdleShovelError
  */
@@ -282,8 +282,8 @@ async function removeIdleShovel(
   shovel: ResourceRef,
   depth: QueueDepth,
 ): Promise<Partial<ShovelOutcome>> {
-  const statuses = await shovels.list(client, shovel.vhost).catch(() => [])
-  const status = statuses.find(({vhost, name}) => name === shovel.name && vhost === shovel.vhost)
+  const listed = await shovels.list(client, shovel.vhost).catch(() => undefined)
+  const status = listed?.statuses.find(({vhost, name}) => name === shovel.name && vhost === shovel.vhost)
   const reason = status?.reason ?? ''
   await removeShovel(client, shovel)
   if (depth.messages_ready === 0) return {isStarved: true}

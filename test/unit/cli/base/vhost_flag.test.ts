@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {grantAdvice, management, mockOverview, mockWhoami} from '../../../helpers/management.js'
+import {fullGrantAdvice, management, mockOverview} from '../../../helpers/management.js'
 import {mockNetwork, useSettledStatistics} from '../../../helpers/network.js'
 import {run, runAs} from '../../../helpers/run.js'
 
@@ -67,7 +67,7 @@ describe.each([
 ])('%s with --vhost', (command, path) => {
   const refusal = {
     exitCode: 77,
-    stderr: `Error: user 'guest' has no access to virtual host 'orders'.\n${grantAdvice(' as an administrator')}`,
+    stderr: `Error: user 'guest' has no access to virtual host 'orders'.\n${fullGrantAdvice}`,
   }
 
   it.each([
@@ -77,7 +77,10 @@ describe.each([
     ['lists nothing in an empty virtual host', 200, undefined, {exitCode: 0}],
   ])('%s', async (_, status, vhosts, outcome) => {
     mockOverview()
-    mockWhoami(['monitoring'])
+    management()
+      .get('/api/whoami')
+      .optionally()
+      .reply(200, {name: 'guest', tags: ['monitoring']})
     const api = management()
       .get(`${path}/orders`)
       .reply(status, status === 200 ? [] : {reason: 'Not Found'})

@@ -86,7 +86,7 @@ describe('rabbitmqadmin connects', () => {
     const urls = [await findUnusedPort(), await servers.http(listener)].map((port) => `http://127.0.0.1:${port}`)
     const {stdout} = await admin(['declare', 'exchange', 'name=e', 'type=topic'], {RMQCTL_URL: urls.join()})
     expect(stdout).toBe('exchange declared\n')
-    expect(requests).toHaveLength(1)
+    expect(requests.filter((request) => request.startsWith('PUT '))).toHaveLength(1)
   })
 
   it('over TLS, with its own options', async () => {

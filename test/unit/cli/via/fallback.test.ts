@@ -136,6 +136,7 @@ describe('a script that the broker denies access', () => {
   it('restarts a hidden shovel with the tool', async () => {
     broker.setParameters({component: 'shovel', name: 's', value: {}})
     broker.on(/^DELETE/, () => [404, {error: 'Object Not Found', reason: 'Not Found'}])
+    broker.on(/\/permissions\//, () => [403, {}])
     expect(await runScript('restart_shovel s')).toMatchObject(takeOver)
   })
 

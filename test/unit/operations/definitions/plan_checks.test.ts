@@ -312,7 +312,7 @@ it.each<Case>([
     'the caller could not declare the temporary queue',
     () => broker.responses.set('/permissions/guest', {vhost: '/', user: 'guest', ...fullAccess, configure: '^q$'}),
     queueReplacement,
-    'needs permissions',
+    'lacks permissions',
   ],
 ])('a plan cannot be applied if %s', async (_, arrange, definitions, expected) => {
   arrange()

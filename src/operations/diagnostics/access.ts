@@ -1,0 +1,63 @@
+import {noRights} from '../../client/api/permissions/grant.js'
+import * as permissions from '../../client/api/permissions/index.js'
+import {isTemporary} from '../../client/api/permissions/marker.js'
+import {listHiddenVhosts} from '../../client/api/session/access.js'
+import * as session from '../../client/api/session/index.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {listIfVisible, type Snapshot} from '../snapshot/snapshot.js'
+import {type DiagnosticRule, type Finding, runRules, vhostSubject} from './finding.js'
+
+/** What the API hides in some virtual hosts from `user`, which is `undefined` if another backend has its permissions. */
+interface HiddenContents {
+  user: string | undefined
+  vhosts: readonly string[]
+  subject: string
+}
+
+export const accessRules = {
+  leftover: {
+    name: 'leftover-permissions',
+    category: 'leak',
+    find: (grants) =>
+      grants.map(({vhost, user}) => ({
+        objects: [{kind: 'user', vhost, name: user}],
+        message: 'still has the temporary permissions of an rmqctl command that was killed',
+        command: ['clear_permissions', '-p', vhost, '--', user],
+      })),
+  } satisfies DiagnosticRule<readonly permissions.Grant[]>,
+  unchecked: {
+    name: 'unchecked-vhost',
+    category: 'unknown',
+    find: ({user, vhosts, subject}) =>
+      vhosts.map((vhost) => ({
+        objects: [vhostSubject(vhost)],
+        message: `has ${subject} that were not checked, because the user has no permissions in it. ${user === undefined ? 'Grant access in the authorisation backend' : 'An entry without rights is enough'}`,
+        ...(user !== undefined && {command: ['set_permissions', '-p', vhost, '--', user, ...noRights]}),
+      })),
+  } satisfies DiagnosticRule<HiddenContents>,
+}
+
+/**
+ * Finds the temporary permissions that killed commands have left, and the virtual hosts that `doctor` cannot check.
+ *
+ * @param vhost defaults to all
+ */
+export async function checkAccess(
+  client: HttpClient,
+  vhost: string | undefined,
+  {shovels, checkedVhosts}: {shovels: Snapshot['shovels']; checkedVhosts: ReadonlySet<string>},
+): Promise<Finding[]> {
+  const caller = await session.whoami(client)
+  const user = (await session.isExternal(client)) ? undefined : caller.name
+  if (!session.isAdministrator(caller)) {
+    const vhosts = vhost === undefined ? await listHiddenVhosts(client, checkedVhosts) : []
+    return runRules([accessRules.unchecked], {user, vhosts, subject: 'queues and shovels'})
+  }
+  const request = vhost === undefined ? permissions.list(client) : permissions.listInVhost(client, vhost)
+  const leftovers = (await listIfVisible('permissions', request, [])).filter(isTemporary)
+  const vhosts = new Set(shovels.flatMap((shovel) => (shovel.state === 'hidden' && shovel.vhost) || []))
+  return [
+    ...runRules([accessRules.leftover], leftovers),
+    ...runRules([accessRules.unchecked], {user, vhosts: [...vhosts], subject: 'shovels'}),
+  ]
+}

@@ -1,0 +1,193 @@
+import type {IncomingMessage} from 'node:http'
+import {describe, expect, it, onTestFinished} from 'vitest'
+import {callApi} from '../../helpers/broker/api.js'
+import {passThrough, respondWith} from '../../helpers/intercepting_proxy.js'
+import {runSuggestion} from '../../helpers/live/doctor.js'
+import {
+  entryPath,
+  listEntries,
+  noRights,
+  onCallEnv,
+  runEverywhere,
+  runOnCall,
+  segment,
+  send,
+  useOnCallAdministrator,
+  vhost,
+} from '../../helpers/live/on_call.js'
+import {putBehindProxy} from '../../helpers/live/proxy.js'
+import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
+import {createVhost} from '../../helpers/live/requests.js'
+import {broker} from '../../helpers/live/shared_broker.js'
+import {createToolLink} from '../../helpers/live/tools.js'
+
+useOnCallAdministrator()
+
+const localUri = `amqp:///${segment}`
+const toShovel = (uri: string) => ({'src-uri': uri, 'src-queue': 'q', 'dest-uri': localUri, 'dest-queue': 'out'})
+const isGrant = ({method, url = ''}: IncomingMessage) => method === 'PUT' && url.startsWith('/api/permissions/')
+const listParameters = async () =>
+  (await send('GET', '/parameters')).filter((each: {vhost: string}) => each.vhost === vhost)
+
+async function declareFailingShovel() {
+  await send('PUT', `/parameters/shovel/${segment}/archive`, {value: toShovel('amqp://127.0.0.1:1')})
+  await expect.poll(() => send('GET', `/shovels/${segment}`), {timeout: 20_000}).toMatchObject([{state: 'terminated'}])
+}
+
+const runDoctor = async (options?: Parameters<typeof runEverywhere>[1], ...args: string[]) => {
+  const {exitCode, stdout} = await runEverywhere(['doctor', '--json', ...args], options)
+  const isInVhost = ({objects}: {objects: {name: string; vhost?: string}[]}) =>
+    objects.some((object) => (object.vhost ?? object.name) === vhost)
+  return {exitCode, findings: JSON.parse(stdout).findings.filter(isInVhost)}
+}
+
+describe('an administrator without an entry', () => {
+  it('sees a failing shovel, with an entry without rights in its virtual host only', async () => {
+    await createVhost(broker, 'plain')
+    onTestFinished(() => send('DELETE', '/vhosts/plain'))
+    await declareFailingShovel()
+    const entries: unknown[] = []
+    const on = await putBehindProxy(broker, async (request, response, proxy) => {
+      if (request.url?.startsWith('/api/shovels')) entries.push(...(await listEntries()))
+      return passThrough(request, response, proxy)
+    })
+    for (const link of [createToolLink('rabbitmqctl'), createToolLink('rmqctl')])
+      expect(await runEverywhere(['shovel_status'], {on, link})).toMatchObject({
+        exitCode: 0,
+        stdout: expect.stringContaining('archive'),
+        stderr: '',
+      })
+    const entry = {
+      ...noRights,
+      user: 'oncall',
+      vhost,
+      configure: expect.stringMatching(/^\(\?#rmqctl-temporary-\w+\)\^\$$/),
+    }
+    expect(entries).toEqual([entry, entry])
+    expect(await runDoctor()).toMatchObject({exitCode: 69, findings: [{rule: 'shovel-down'}]})
+    expect((await runEverywhere(['shovel_status', '-p', 'missing'], {on})).stdout).not.toContain('archive')
+    expect([entries.length, await listEntries()]).toEqual([2, []])
+  })
+
+  it('sees a failing federation link, which the API does not hide', async () => {
+    await send('PUT', `/parameters/federation-upstream/${segment}/up`, {value: {uri: 'amqp://127.0.0.1:1'}})
+    await send('PUT', `/policies/${segment}/federate`, {pattern: '^q$', definition: {'federation-upstream': 'up'}})
+    await expect
+      .poll(runDoctor, {timeout: 30_000})
+      .toMatchObject({exitCode: 69, findings: [{rule: 'federation-link-down'}]})
+  })
+
+  it.each([
+    ['shovel_status', 'GET', 'archive'],
+    ['restart_shovel archive', 'DELETE', 'Restarting'],
+  ])('takes no answer to %s for a fact if another run has removed the entry', async (command, method, expected) => {
+    await send('PUT', `/parameters/shovel/${segment}/archive`, {value: toShovel(localUri)})
+    let count = 0
+    const on = await putBehindProxy(broker, async (request, response, proxy) => {
+      if (request.method === method && request.url?.startsWith('/api/shovels') && ++count <= 3)
+        await callApi(broker, 'DELETE', entryPath)
+      return passThrough(request, response, proxy)
+    })
+    expect(await runOnCall(command.split(' '), {on})).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining(expected),
+    })
+    expect([count, await listEntries()]).toEqual([4, []])
+  })
+
+  it.each([
+    ['in a dry run', {RMQCTL_DRY_RUN: '1'}, 0],
+    ['if a gateway refuses the entry', {}, 1],
+  ])('is told what was not checked %s', async (_, env, attemptsPerRun) => {
+    await declareFailingShovel()
+    let attemptCount = 0
+    const on = await putBehindProxy(broker, (request, response, proxy) => {
+      if (isGrant(request)) attemptCount++
+      return (isGrant(request) ? respondWith(403) : passThrough)(request, response, proxy)
+    })
+    const stderr = expect.stringContaining(`the list omits vhost '${vhost}'`)
+    expect(await runEverywhere(['shovel_status'], {on, env})).toMatchObject({exitCode: 3, stderr})
+    expect(await runDoctor({on, env})).toMatchObject({exitCode: 0, findings: [{rule: 'unchecked-vhost'}]})
+    expect(await runOnCall(['get_messages', 'q'], {on, env})).toMatchObject({exitCode: attemptsPerRun ? 77 : 0})
+    expect(await runDoctor({on}, '--dry-run')).toMatchObject({findings: [{rule: 'unchecked-vhost'}]})
+    expect(attemptCount).toBe(3 * attemptsPerRun)
+  })
+})
+
+describe('a link that logs in as an administrator without an entry', () => {
+  const toUri = (address: string, user = 'oncall:s3cret') => `amqp://${user}@${address}/${segment}`
+  const ownAddress = () => `127.0.0.1:${broker.amqpPort}`
+  const setShovel = (uri: string) => runOnCall(['-q', 'set_parameter', 'shovel', 's', JSON.stringify(toShovel(uri))])
+
+  it('is refused by every command, with a cure that works', async () => {
+    const uri = toUri(ownAddress())
+    const value = toShovel(uri)
+    const stdin = JSON.stringify({queues: [{name: 'other'}], parameters: [{component: 'shovel', name: 's', value}]})
+    const declaration = ['declare', 'parameter', 'component=shovel', 'name=s', `value=${JSON.stringify(value)}`]
+    const admin = await runEverywhere(['-V', vhost, ...declaration], {link: createToolLink('rabbitmqadmin')})
+    expect(admin).toMatchObject({exitCode: 1, stderr: expect.stringContaining('no lasting permissions')})
+    const refusals = [
+      await setShovel(uri),
+      await setShovel(toUri('')),
+      await runOnCall(['declare_federation_upstream', 'up', '--uri', uri]),
+      await runOnCall(['declare_federation_upstream', 'up', '--uri', uri, '--dry-run']),
+      await runOnCall(['apply', '-'], {stdin}),
+    ]
+    for (const outcome of refusals)
+      expect(outcome).toMatchObject({
+        exitCode: 77,
+        stderr: expect.stringMatching(/nothing was changed: .* no lasting permissions/),
+      })
+    expect([await listParameters(), await listEntries()]).toEqual([[], []])
+    expect(await send('GET', `/queues/${segment}`)).toHaveLength(1)
+
+    await runSuggestion(broker, {command: `${/run: (rmqctl .*)/.exec(refusals[0]?.stderr ?? '')?.[1]}`}, onCallEnv)
+    await fillQueue(broker, vhost, 'q', 1)
+    expect(await setShovel(uri)).toMatchObject({exitCode: 0})
+    await expect.poll(() => drainQueue(broker, vhost, 'out'), {timeout: 20_000}).toEqual(['0'])
+  })
+
+  it.each([
+    ['no user', () => localUri],
+    ['another user', () => toUri(ownAddress(), 'guest:guest')],
+    ['the same user on another broker', () => toUri('127.0.0.1:1')],
+  ])('is accepted with %s', async (_, getUri) => {
+    expect(await setShovel(getUri())).toMatchObject({exitCode: 0})
+    expect([(await listParameters()).length, await listEntries()]).toEqual([1, []])
+  })
+
+  it('is accepted if the same plan grants permissions', async () => {
+    const parameters = [{component: 'shovel', name: 's', value: toShovel(toUri(ownAddress()))}]
+    const permissions = [{user: 'oncall', configure: '.*', write: '.*', read: '.*'}]
+    expect(await runOnCall(['apply', '-'], {stdin: JSON.stringify({parameters, permissions})})).toMatchObject({
+      exitCode: 0,
+    })
+    expect(await listEntries()).toMatchObject(permissions)
+  })
+})
+
+it('a monitoring user is told that a virtual host is omitted, until the suggested entry is set', async () => {
+  await send('PUT', '/users/oncall', {password: 's3cret', tags: 'monitoring'})
+  const lists = [
+    ['list_queues', '--all-vhosts'],
+    ['list_exchanges', '--all-vhosts'],
+    ['shovel_status'],
+    ['federation_status'],
+    ['top'],
+  ]
+  for (const args of lists)
+    expect(await runEverywhere(args), args[0]).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining(`'${vhost}'`),
+    })
+  expect((await runEverywhere(['list_exchanges', '--all-vhosts'])).stdout).toContain('amq.direct')
+  expect(await runEverywhere(['list_queues', '-p', '/'])).toMatchObject({exitCode: 0})
+  expect(await runOnCall(['list_queues'])).toMatchObject({exitCode: 77})
+  expect(await runDoctor()).toMatchObject({exitCode: 0, findings: [{rule: 'unchecked-vhost', severity: 'warning'}]})
+
+  const {findings} = JSON.parse((await runEverywhere(['doctor', '--json'])).stdout)
+  for (const finding of findings) if (finding.rule === 'unchecked-vhost') await runSuggestion(broker, finding)
+  expect(await listEntries()).toContainEqual({user: 'oncall', vhost, ...noRights})
+  for (const args of lists) expect(await runEverywhere(args), args[0]).toMatchObject({exitCode: 0, stderr: ''})
+  expect((await runDoctor()).findings).toEqual([])
+})
