@@ -48,6 +48,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/messages/interrupted_requeues': ['3.13.7', '4.2.5', '4.3'],
   'safety/messages/moved_messages': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
   'safety/messages/moves': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
+  'safety/messages/paced_moves': ['3.13.7', '4.2.5', '4.3'],
   'safety/messages/removed_messages': ['4.2.5'],
   'safety/messages/requeues': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
   'safety/messages/temporary_shovels': ['3.13.7', '4.2.5', '4.3'],

@@ -3,6 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import {printOutcome} from '../cli/base/action.js'
 import {MultiStepCommand} from '../cli/base/multi_step.js'
 import {headerFilterFlag, parseHeaderFilter} from '../cli/flags/header_filter.js'
+import {rateFlag} from '../cli/flags/rate.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {formatMovePreview} from '../cli/views/move_preview.js'
 import {DryRunEnd} from '../client/http/guards.js'
@@ -16,6 +17,7 @@ import {fetchMoveDestination, type MoveDestination} from '../operations/messages
 import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
 import {assertSelectsHeaders, countSelected, type HeaderFilter} from '../operations/messages/move/header_filter.js'
 import {moveRequirements, sortingRequirements} from '../operations/messages/move/move.js'
+import {planPace} from '../operations/messages/move/pacer.js'
 import {findShortfall, summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source.js'
 import {moveToQueue} from '../operations/messages/move/to_queue.js'
@@ -27,7 +29,7 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
   static override description =
     "Move ready messages from a queue to another queue. An interruption loses none, but can duplicate some. For details, see 'rmqctl help reference/messages'"
   static override usage =
-    'move_messages <source> <destination> [--count <count> | --header <name=value>] [--routing-key <key>] [--to-vhost <vhost>]'
+    'move_messages <source> <destination> [--count <count> | --header <name=value>] [--rate <messages>] [--routing-key <key>] [--to-vhost <vhost>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders invoices.failed invoices',
     '<%= config.bin %> <%= command.id %> --routing-key reports celery reports',
@@ -39,7 +41,8 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
   static override access =
     'the policymaker tag and permissions in both virtual hosts, or the administrator tag; also the rabbitmq_shovel plugin'
   static override exits = {
-    differs: 'Nothing was moved, because messages may be lost or altered, or --header names a property',
+    differs:
+      'Nothing was moved, because messages may be lost or altered, --header names a property, or --rate is unsafe',
     partial: 'Some messages were not moved, none matches --header, or the broker or its shovel failed during the move',
   }
   static override verifyWith = 'list_queues'
@@ -55,6 +58,7 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
       summary: 'Number of messages to move (default: all that are currently ready)',
     }),
     ...headerFilterFlag,
+    ...rateFlag,
     'routing-key': Flags.string({
       helpValue: '<key>',
       summary: 'Routing key for the moved messages (default: each keeps its own)',
@@ -125,10 +129,11 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
     const total = selected === 0 ? 0 : ready
     if (total === 0 && !this.isDryRun) await assertNoOtherMove(this.client, source)
     return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
-      const request = {source, total, backlog, filter, selected, routingKey, isLossAllowed}
+      const request = {source, total, backlog, filter, selected, routingKey, isLossAllowed, signal: cancellation.signal}
       await assertKeepsAmqp10Messages(client, request)
+      const pacer = await planPace(client, this.flags.rate, request)
       const destination = await fetchMoveDestination(client, destinationRef, request)
-      const move = () => moveToQueue(client, this.io, {...request, destination, signal: cancellation.signal})
+      const move = () => moveToQueue(client, this.io, {...request, destination, pacer})
       if (this.isDryRun) {
         await move().catch(ignoreError(DryRunEnd))
         return this.#printPreview(destination, total, backlog)

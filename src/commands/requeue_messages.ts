@@ -2,6 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {MultiStepCommand} from '../cli/base/multi_step.js'
 import {headerFilterFlag, parseHeaderFilter} from '../cli/flags/header_filter.js'
+import {rateFlag} from '../cli/flags/rate.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {formatMovePreview} from '../cli/views/move_preview.js'
 import {createRemainderError, describeDoubts, formatRequeueResult} from '../cli/views/requeue.js'
@@ -12,6 +13,7 @@ import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
 import {assertSelectsHeaders, type HeaderFilter} from '../operations/messages/move/header_filter.js'
 import {sortingRequirements} from '../operations/messages/move/move.js'
+import {planPace} from '../operations/messages/move/pacer.js'
 import {type Doubts, previewRequeue, requeueMessages} from '../operations/messages/move/requeue.js'
 import {findShortfall, summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source.js'
@@ -22,10 +24,12 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
   static override summary = 'Return dead-lettered or failed messages to their original queues'
   static override description =
     "Return the messages of a dead-letter or error queue to the queues that their headers name. A message without an origin remains. For details, see 'rmqctl help reference/messages'"
-  static override usage = 'requeue_messages <queue> [--count <count> | --header <name=value>] [--yes]'
+  static override usage =
+    'requeue_messages <queue> [--count <count> | --header <name=value>] [--rate <messages>] [--yes]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders failed',
     '<%= config.bin %> <%= command.id %> --header MT-Fault-ExceptionType=System.TimeoutException orders_error',
+    '<%= config.bin %> <%= command.id %> --rate 50 failed',
     '<%= config.bin %> <%= command.id %> --yes error',
   ]
   static override section = 'Messages'
@@ -33,7 +37,8 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
   static override access =
     'the policymaker tag, permissions for all queues in the virtual host, and the rabbitmq_shovel plugin'
   static override exits = {
-    differs: 'Nothing was moved, because a queue of origin was not confirmed, or a queue may drop messages',
+    differs:
+      'Nothing was moved, because a queue of origin was not confirmed, a queue may drop messages, or --rate is unsafe',
     partial:
       'Some messages have no confirmed origin or were not moved, none matches --header, or the broker or its shovel failed during the move',
   }
@@ -47,6 +52,7 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
       summary: 'Number of messages to process (default: all that are currently ready)',
     }),
     ...headerFilterFlag,
+    ...rateFlag,
     yes: Flags.boolean({
       summary:
         'Requeue without asking: to any queue that a header names, and with a replaced routing key if the original is unknown',
@@ -101,8 +107,9 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
     return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
       const {signal} = cancellation
       const confirm = yes ? undefined : (doubts: Doubts) => this.#confirm(doubts, signal)
-      const options = {source, total, backlog, filter, signal, isLossAllowed, confirm}
-      await assertKeepsAmqp10Messages(client, options)
+      const request = {source, total, backlog, filter, signal, isLossAllowed, confirm}
+      await assertKeepsAmqp10Messages(client, request)
+      const options = {...request, pacer: await planPace(client, this.flags.rate, request)}
       if (this.isDryRun) return this.#printPreview(await previewRequeue(client, this.context, options), total, backlog)
       const outcome = await requeueMessages(client, this.context, options)
       const {result, requeued, unmatched} = outcome

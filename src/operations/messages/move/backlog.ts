@@ -19,7 +19,7 @@ export interface Backlog extends QueueDepth {
   delayed?: string
   /** Peeks at the first of the wanted messages, unless an earlier call has. */
   fetchSample: () => Promise<Sample>
-  sampler: Pick<Sampler, 'minPrefetchCount'>
+  sampler: Sampler
 }
 
 /**

@@ -1,6 +1,5 @@
 import * as queues from '../../../client/api/queues/index.js'
 import {assertAvailable} from '../../../client/api/queues/unavailable.js'
-import {countNodes} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {Guard} from '../../../client/http/guards.js'
 import {repeatAfterDelay, untilWritten} from '../../../client/http/revalidation.js'
@@ -18,7 +17,8 @@ import type {DestinationChecks, MoveDestination} from './destination.js'
 import {dataLossError, withRouteCleanup} from './errors.js'
 import type {MoveResult, ShovelOutcome, TemporaryRoute} from './route.js'
 import {IdleShovelError, moveChunk} from './shovel.js'
-import type {MoveSource} from './source.js'
+import {type MoveSource, mayMissAcknowledgements} from './source.js'
+import type {StagingOptions} from './staging_plan.js'
 
 /** What every move needs: a shovel, and counts that tell when it has finished. */
 export const moveRequirements = {
@@ -35,7 +35,7 @@ export const sortingRequirements: Requirements = {
   features: ['matchingOfXHeaders', ...moveRequirements.features],
 }
 
-export interface MoveOptions {
+export interface MoveOptions extends Pick<StagingOptions, 'filter' | 'pacer'> {
   source: MoveSource
   route: TemporaryRoute
   /** The queue to which the route leads directly. Not set for a route through staging queues. */
@@ -63,13 +63,6 @@ export const createResult = (total: number): MoveResult => ({
 
 /** A shovel that restarts after a failure resets its count, so it may move up to this many extra messages. */
 const defaultChunkSize = 1000
-
-/**
- * A classic queue on another node than the shovel may miss its last acknowledgements, and requeue moved messages (seen
- * on 3.13.7 and 4.2.5). The next shovel would move these duplicates, and leave other messages behind.
- */
-const mayMissAcknowledgements = async (client: HttpClient, {type}: MoveSource): Promise<boolean> =>
-  type === 'classic' && ((await countNodes(client)) ?? 1) > 1
 
 /** Thrown to prevent the start of a shovel whose messages no longer fit into the destination. */
 class CapacityShrank extends Error {}
@@ -106,6 +99,8 @@ interface Chunk {
   size: number
   /** Whether an interruption deletes the shovel, instead of waiting for its end. */
   isCancellable: boolean
+  /** Replaces `Move.#minPrefetchCount`. */
+  minPrefetchCount?: number
 }
 
 interface ChunkResult {
@@ -131,13 +126,18 @@ class Move {
     readonly initial: InitialDepths,
   ) {
     this.result = createResult(Math.min(options.total, initial.source.messages))
+    if (options.pacer && !options.filter) options.pacer.total = this.result.total
     this.shovelName = generateMoveName(options.source)
     this.#minPrefetchCount = options.backlog.sampler.minPrefetchCount
     // The client exists only for this move, so each of its delays may have outdated the checks of the destination.
     this.#guard = repeatAfterDelay(client, () => this.#checkDestination(), Number.NEGATIVE_INFINITY)
   }
 
-  describeProgress = () => `${this.#progressCount} of ${pluralize(this.result.total, 'message')} moved`
+  describeProgress(): string {
+    const {pacer} = this.options
+    if (pacer?.total) return pacer.describeProgress()
+    return `${this.#progressCount} of ${pluralize(this.result.total, 'message')} ${pacer ? 'sorted' : 'moved'}`
+  }
 
   async run(): Promise<void> {
     const {result, options} = this
@@ -192,25 +192,32 @@ class Move {
     return moved >= total || isStarved || isBlocked
   }
 
-  /** One shovel moves all messages if each further one could drop, delay or duplicate some. */
+  /** One shovel moves all messages if each further one could drop, delay or duplicate some, or if the route paces them. */
   async #planLargestChunk(): Promise<Chunk> {
-    const {source} = this.options
+    const {source, filter, pacer} = this.options
     const {total} = this.result
     const isCancellable = total > defaultChunkSize && (await mayMissAcknowledgements(this.client, source))
     // Each shovel requeues the messages that it has prefetched beyond its chunk.
-    return {size: source.risk || source.retryDelay || isCancellable ? total : defaultChunkSize, isCancellable}
+    const isSingle = source.risk || source.retryDelay || isCancellable || (filter && pacer)
+    return {size: isSingle ? total : defaultChunkSize, isCancellable}
   }
 
-  /** Sizes the next chunk so that it fits into the destination. @returns `undefined` if the destination is full */
+  /**
+   * Sizes the next chunk so that it fits into the destination, and waits until --rate allows it.
+   *
+   * @returns `undefined` if the destination is full, or the wait was interrupted
+   */
   async #planNextChunk(largest: Chunk): Promise<Chunk | undefined> {
+    const {route, filter, pacer} = this.options
     const {moved, total} = this.result
     if (this.#capacity === 0 && moved > 0) this.#capacity = await this.#fetchCapacity()
     const size = Math.min(largest.size, this.#capacity, total - moved)
-    return size === 0 ? undefined : {...largest, size}
+    const chunk = {...largest, size, ...(!filter && (await pacer?.next(route, size)))}
+    return chunk.size === 0 ? undefined : chunk
   }
 
   /** Runs the shovel of one chunk. @throws CapacityShrank if a repeated check finds that the chunk no longer fits */
-  async #transferChunk({size, isCancellable}: Chunk): Promise<ChunkResult> {
+  async #transferChunk({size, isCancellable, minPrefetchCount = this.#minPrefetchCount}: Chunk): Promise<ChunkResult> {
     const {client, result, shovelName} = this
     const {source, queue, route, routingKey, signal} = this.options
     await raiseDeliveryLimit(client, source)
@@ -227,7 +234,7 @@ class Move {
     })
     const chunk = {source, route, routingKey, signal, size, shovelName, onProgress, initialDepth, isCancellable}
     const outcome = await route
-      .carry(() => moveChunk(client.withGuard(guard), {...chunk, minPrefetchCount: this.#minPrefetchCount}), signal)
+      .carry(() => moveChunk(client.withGuard(guard), {...chunk, minPrefetchCount}), signal)
       .catch(async (error) => {
         // If the queue was deleted, the original error names only the exchange in front of it.
         if (queue && !(await queues.exists(client, queue.vhost, queue.name)))

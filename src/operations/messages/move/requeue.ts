@@ -32,7 +32,7 @@ export interface Doubts {
   rekeyed: string[]
 }
 
-interface RequeueOptions extends Pick<MoveOptions, 'source' | 'total' | 'backlog' | 'signal'> {
+interface RequeueOptions extends Pick<MoveOptions, 'source' | 'total' | 'backlog' | 'signal' | 'pacer'> {
   filter: HeaderFilter | undefined
   isLossAllowed: boolean
   /** Asks whether messages may go to doubtful origins. Without it, they go there unasked. */
@@ -213,6 +213,7 @@ class Requeue {
       return typeof choice === 'object' ? choice.routingKey : undefined
     }
     const sorting = {selected, origins: this.#origins, approve, findKey}
+    if (!options.filter) await options.pacer?.inspect(options.backlog.sampler)
     const route = new RequeueRoute(client, options.source, {...options, ...sorting})
     await route.openTo(queues)
     // The route checks the availability of the queues that it has messages for.

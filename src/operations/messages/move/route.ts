@@ -49,6 +49,7 @@ export class TemporaryRoute {
   /** The destination queue, if the shovel publishes to its lasting exchange. */
   #queue: string | undefined
   readonly #declaredExchanges: ResourceRef[] = []
+  #step = 0
   readonly #declaredQueues = new Set<string>()
   readonly #client: HttpClient
   readonly #source: ResourceRef
@@ -121,12 +122,12 @@ export class TemporaryRoute {
    */
   async addExchange(
     type: string,
-    {suffix, alternateExchange}: {suffix?: string; alternateExchange?: string} = {},
+    {suffix, alternateExchange, isInSource}: {suffix?: string; alternateExchange?: string; isInSource?: boolean} = {},
   ): Promise<string> {
     const name = suffix === undefined ? this.name : `${this.name}-${suffix}`
     // Other moves look in the virtual host of the source, whatever their destination is.
     const isClaim = this.#hasGeneratedName && suffix === undefined
-    const vhost = isClaim ? this.#source.vhost : this.vhost
+    const vhost = isClaim || isInSource ? this.#source.vhost : this.vhost
     this.#declaredExchanges.push({vhost, name})
     const exchangeArguments = alternateExchange === undefined ? {} : {'alternate-exchange': alternateExchange}
     const properties = {type, durable: true, auto_delete: true, internal: false, arguments: exchangeArguments}
@@ -150,6 +151,21 @@ export class TemporaryRoute {
   async carry(runShovel: () => Promise<ShovelOutcome>, _signal: AbortSignal): Promise<ShovelOutcome> {
     await this.assertOpen()
     return runShovel()
+  }
+
+  /**
+   * Replaces an unbound exchange with one of a new name. Other moves miss the short shovels of a paced move, and would take it
+   * for killed.
+   *
+   * @throws ToolError as `assertOpen` does
+   */
+  async showProgress(): Promise<void> {
+    await this.assertOpen()
+    const previous = this.#declaredExchanges.find(({name}) => name === `${this.name}-step-${this.#step}`)
+    await this.addExchange('fanout', {suffix: `step-${++this.#step}`, isInSource: true})
+    if (!previous) return
+    await this.#deleteExchange(previous)
+    this.#declaredExchanges.splice(this.#declaredExchanges.indexOf(previous), 1)
   }
 
   /** Runs after the last chunk. `StagedRoute` then returns the messages that it has set aside. */

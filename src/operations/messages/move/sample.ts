@@ -2,6 +2,7 @@ import * as messages from '../../../client/api/messages/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {DryRunEnd} from '../../../client/http/guards.js'
 import {HttpError, TooLarge, ToolError} from '../../../lib/errors.js'
+import {maxOf} from '../../../lib/numbers.js'
 import type {Context} from '../../../output/context.js'
 import {OrderedPeek} from '../ordered_peek.js'
 import {awaitingRequeues, countRequeues, type Peek, planPeek, withPeeks} from '../peek.js'
@@ -41,6 +42,8 @@ export class Sampler {
    * back behind the other redelivered ones. It is 0 without a peek, or if one of them would have no attempt left.
    */
   minPrefetchCount = 0
+  /** How many more deliveries than those of a move without --rate each of these messages has left. */
+  spareDeliveries = 0
   #peeking: Promise<Omit<Sample, 'isComplete'>> | undefined
 
   /** @param wanted the number of messages to move; `Infinity` for all */
@@ -58,14 +61,21 @@ export class Sampler {
    * @throws CompetingMoveError
    */
   async fetch(total: number): Promise<Sample> {
-    this.#peeking ??= this.#peek(total)
+    this.#peeking ??= this.#peek(this.source.type === 'quorum' ? this.wanted : total)
     const {messages: peeked, isDryRun} = await this.#peeking
     return {messages: peeked.slice(0, total), isComplete: peeked.length >= total, isDryRun}
   }
 
-  async #peek(total: number): Promise<Omit<Sample, 'isComplete'>> {
+  /** Sets `minPrefetchCount` by the smallest possible peek, unless there is a sample. Do not call `fetch` afterwards. */
+  async findRedelivered(): Promise<void> {
+    if (this.source.type === 'quorum') await (this.#peeking ?? this.#peek(1))
+  }
+
+  async #peek(size: number): Promise<Omit<Sample, 'isComplete'>> {
     try {
-      const peeked = await (this.source.type === 'quorum' ? this.#peekAtQuorumQueue() : this.#peekAtClassicQueue(total))
+      const peeked = await (this.source.type === 'quorum'
+        ? this.#peekAtQuorumQueue(size)
+        : this.#peekAtClassicQueue(size))
       return {messages: peeked, isDryRun: false}
     } catch (error) {
       const isRefused = error instanceof ToolError && HttpError.is(error.cause, 400)
@@ -84,7 +94,7 @@ export class Sampler {
     )
   }
 
-  async #peekAtQuorumQueue(): Promise<messages.ReceivedMessage[]> {
+  async #peekAtQuorumQueue(size: number): Promise<messages.ReceivedMessage[]> {
     const {context, source} = this
     if (source.risk || source.retryDelay) return []
     const plan = await planPeek(this.client, source, 0, true)
@@ -93,9 +103,9 @@ export class Sampler {
       const fetch = (count: number) =>
         run(() => messages.get(client, source, {count, ackMode: 'keep', truncate: distinctiveBytes}))
       const peek = new OrderedPeek({plan, fetch})
-      const peeked = await peek.run(Math.min(this.wanted, plan.orderedCount))
-      const hasAttempts = peek.head.every((message) => countRequeues(message) + deliveriesPerMove < plan.limit)
-      this.minPrefetchCount = hasAttempts ? peek.head.length : 0
+      const peeked = await peek.run(Math.min(size, plan.orderedCount))
+      this.spareDeliveries = plan.limit - maxOf(peek.head.map(countRequeues)) - deliveriesPerMove
+      this.minPrefetchCount = this.spareDeliveries > 0 ? peek.head.length : 0
       return peeked
     }
     return readAlone(this.client, context, source, (client) =>

@@ -3,6 +3,7 @@ import * as queues from '../../../client/api/queues/index.js'
 import {assertAvailable} from '../../../client/api/queues/unavailable.js'
 import * as session from '../../../client/api/session/index.js'
 import {hasStatistics} from '../../../client/api/statistics.js'
+import {countNodes} from '../../../client/api/versions.js'
 import {QueueNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
@@ -60,6 +61,13 @@ export async function fetchMoveSource(
   }
   return {...queueRef, type, arguments: queue.arguments, ...plan}
 }
+
+/**
+ * A classic queue on another node than the shovel may miss its last acknowledgements, and requeue moved messages (seen
+ * on 3.13.7 and 4.2.5). The next shovel would move these duplicates, and leave other messages behind.
+ */
+export const mayMissAcknowledgements = async (client: HttpClient, {type}: MoveSource): Promise<boolean> =>
+  type === 'classic' && ((await countNodes(client)) ?? 1) > 1
 
 /** Whether the statistics show a consumer of the source, or are disabled: `GET /api/consumers/{vhost}`. */
 export const mayHaveConsumers = async (client: HttpClient, source: MoveSource): Promise<boolean> =>

@@ -2,7 +2,6 @@ import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as policies from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import type {Guard} from '../../../client/http/guards.js'
 import {repeatAfterDelay, runCheck} from '../../../client/http/revalidation.js'
 import {clock, sleepUntil} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
@@ -13,6 +12,7 @@ import {newQuorumQueueDelayMs, type ResourceRef} from '../../state/counts.js'
 import {chooseLastingExchange, declareLastingExchange} from '../lasting_exchange.js'
 import {MoveInProgressError} from './errors.js'
 import {type HeaderFilter, listCombinations, toMatchArguments} from './header_filter.js'
+import type {Pacer} from './pacer.js'
 import {type BindingDestination, type MoveResult, type ShovelOutcome, TemporaryRoute} from './route.js'
 import {planStagingQueues, type StagingOptions, toStagingPolicy} from './staging_plan.js'
 import {
@@ -26,6 +26,8 @@ import {
   type StagingQueue,
   selectExisting,
   type Transfer,
+  type TransferOptions,
+  type TransferResult,
   type TransferTarget,
   toQueueTarget,
   toStagingPrefix,
@@ -50,8 +52,6 @@ interface Lane extends Omit<Transfer, 'count'> {
   /** Whether the destination was checked for message loss before the move. If not, each delivery checks it. */
   isChecked: boolean
 }
-
-type TransferResult = Awaited<ReturnType<typeof transferStaged>>
 
 /**
  * A `TemporaryRoute` that moves messages in two hops. One shovel publishes them to a temporary exchange, which sorts
@@ -98,6 +98,11 @@ export class StagedRoute extends TemporaryRoute {
     return this.returned.unselected + this.returned.unmatched
   }
 
+  /** The share of a chunk that --header selects is unknown, so its messages are paced only when they are delivered. */
+  get #pacer(): Pacer | undefined {
+    return this.#options.filter && this.#options.pacer
+  }
+
   /** Adds to the error of a failed move how many messages each queue has received. */
   withDeliveries(error: unknown, verb: 'moved' | 'requeued'): unknown {
     if (!(error instanceof ToolError) || this.delivered.size === 0) return error
@@ -114,7 +119,8 @@ export class StagedRoute extends TemporaryRoute {
   recount(sorted: MoveResult): MoveResult {
     const moved = [...this.delivered.values()].reduce((sum, count) => sum + count, 0)
     const isEstimate = (sorted.isStarved || sorted.wasCancelled) && !sorted.isBlocked
-    const undelivered = isEstimate ? 0 : Math.max(0, sorted.moved - moved - this.returnedCount)
+    const undelivered =
+      isEstimate || this.#pacer?.signal.aborted ? 0 : Math.max(0, sorted.moved - moved - this.returnedCount)
     const returned = this.returnedCount
     return {...sorted, total: sorted.total - returned, moved, returned, rejected: sorted.rejected + undelivered}
   }
@@ -237,11 +243,13 @@ export class StagedRoute extends TemporaryRoute {
     const outcome = await super.carry(runShovel, signal).catch(explainOutage)
     const results = [await this.sortStaged(signal).catch(explainStop)]
     const failures: ToolError[] = []
-    for (const transfer of await this.#listTransfers(this.#lanes)) {
+    const transfers = await this.#listTransfers(this.#lanes)
+    if (this.#pacer) this.#pacer.total += transfers.reduce((sum, {count}) => sum + count, 0)
+    for (const transfer of transfers) {
       const {to, count} = transfer
       await this.assertOpen()
       try {
-        const result = await this.#deliver(transfer, signal)
+        const result = await this.#deliver(transfer, signal, this.#pacer)
         results.push(result)
         const accepted = count - result.remaining
         if (accepted > 0) this.delivered.set(to.name, (this.delivered.get(to.name) ?? 0) + accepted)
@@ -290,15 +298,16 @@ export class StagedRoute extends TemporaryRoute {
     return (await mapConcurrently(lanes, countLane).catch(explainStop)).filter(({count}) => count > 0)
   }
 
-  async #deliver(transfer: Lane & Transfer, signal: AbortSignal): Promise<TransferResult> {
+  async #deliver(transfer: Lane & Transfer, signal: AbortSignal, pacer?: Pacer): Promise<TransferResult> {
+    if (pacer && signal.aborted) return {remaining: transfer.count, wasDisrupted: false}
     const check = async () => this.#options.isLossAllowed || assertKept(this.#client, transfer)
     const guard = transfer.isChecked
       ? repeatAfterDelay(this.#client, check, this.#createdAt)
       : await runCheck(this.#client, check)
-    return this.transfer(transfer, {guard, signal})
+    return this.transfer(transfer, {guard, signal, pace: pacer && ((maxSize) => pacer.next(this, maxSize))})
   }
 
-  protected async transfer(transfer: Transfer, options: {guard?: Guard; signal: AbortSignal}): Promise<TransferResult> {
+  protected async transfer(transfer: Transfer, options: TransferOptions): Promise<TransferResult> {
     await sleepUntil(this.#durableAt)
     return transferStaged(this.#client, this.#staging, transfer, options)
   }

@@ -10,6 +10,7 @@ import {overridePriority} from '../../temporary.js'
 import {assertNoRetryDelay, raisedLimit} from './delivery_limit.js'
 import {dataLossError} from './errors.js'
 import {assertUnselectedFit, type HeaderFilter, smallestSelection} from './header_filter.js'
+import type {Pacer} from './pacer.js'
 import {type Staging, toStagingPrefix} from './staging_queues.js'
 
 export interface StagingOptions {
@@ -19,6 +20,8 @@ export interface StagingOptions {
   /** The number of messages known to match `filter`. The source must have room for the others to return. */
   selected?: number | undefined
   isLossAllowed: boolean
+  /** Paces the chunks out of the source or, with a `filter`, those out of the staging queues. */
+  pacer?: Pacer | undefined
 }
 
 /** Returns a top-priority policy that keeps the limits of other policies away from the staging queues. */

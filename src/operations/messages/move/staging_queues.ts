@@ -16,8 +16,9 @@ import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
 import {StagedMessagesError, withRouteCleanup} from './errors.js'
 import {findNodeFailureLoss} from './node_failures.js'
-import {type BindingDestination, TemporaryRoute} from './route.js'
-import {moveChunk} from './shovel.js'
+import type {PacedChunk} from './pacer.js'
+import {type BindingDestination, type ShovelOutcome, TemporaryRoute} from './route.js'
+import {type ChunkOptions, moveChunk} from './shovel.js'
 
 export interface StagingQueue extends ResourceRef {
   type: string
@@ -112,48 +113,76 @@ async function fetchSafeCapacity(client: HttpClient, {vhost, name, type}: Transf
   return fetchMinCapacity(client, state, mayDuplicate ? [name] : [])
 }
 
+export interface TransferOptions {
+  /** Repeats the caller's check for message loss if the request that starts the first shovel is delayed. */
+  guard?: Guard
+  signal?: AbortSignal
+  /** See `Pacer.next`. */
+  pace?: ((maxSize: number) => Promise<PacedChunk>) | undefined
+}
+
+export interface TransferResult extends Pick<ShovelOutcome, 'wasDisrupted'> {
+  /** How many messages remain because the destination is full or has rejected them, or a paced transfer was interrupted. */
+  remaining: number
+}
+
 /**
  * Moves the messages of the staging queue `from` to the queue or exchange `to`.
  *
- * @param guard repeats the caller's check for message loss if the request that starts the first shovel is delayed
- * @returns how many messages remain because the destination is full or has rejected them. For `wasDisrupted`, see
- *   `ShovelOutcome`.
  * @throws ToolError as `moveChunk` does, (69) if the destination is unavailable
  */
 export async function transferStaged(
   client: HttpClient,
   {shovelName}: Staging,
-  {from, to, count}: Transfer,
-  {guard, signal}: {guard?: Guard; signal?: AbortSignal},
-): Promise<{remaining: number; wasDisrupted: boolean}> {
+  transfer: Transfer,
+  {guard, signal, pace}: TransferOptions,
+): Promise<TransferResult> {
+  const {from, to} = transfer
   const receivers = to.type === 'queue' ? [to.name] : []
   await assertAvailable(client, to.vhost, receivers)
   const route = await openTransferRoute(client, from, to)
   const guardedClient = guard ? client.withGuard(untilWritten(guard)) : client
-  return withRouteCleanup(route, async () => {
-    const result = {remaining: count, wasDisrupted: false}
-    let isRepeating = false
-    while (result.remaining > 0) {
-      const capacity = await fetchSafeCapacity(client, to)
-      if (capacity === 0) break
-      const size = capacity < result.remaining ? capacity : 'queue-length'
-      const initialDepth = await fetchDepth(client, from)
-      const chunk = {source: from, route, size, shovelName, initialDepth, signal} as const
-      const {wasDisrupted} = await moveChunk(guardedClient, {...chunk, routingKey: to.routingKey})
-      result.wasDisrupted ||= wasDisrupted
-      await route.assertOpen()
-      await assertAvailable(client, to.vhost, receivers)
-      const unsent = Math.max(0, result.remaining - capacity)
-      const remaining = Math.max(unsent, await countStaged(client, from))
-      if (remaining >= result.remaining) break
-      // A classic queue on another node than the shovel can miss its last acknowledgements.
-      if (isRepeating && from.type === 'classic')
-        client.warn(`some messages were sent to '${to.name}' a second time, so it may have duplicates.`)
-      isRepeating = remaining > unsent
-      result.remaining = remaining
-    }
-    return result
-  })
+  const runShovel: ShovelRunner = async (sizing) => {
+    const initialDepth = await fetchDepth(client, from)
+    const chunk = {...sizing, source: from, route, shovelName, initialDepth, signal, routingKey: to.routingKey}
+    const {wasDisrupted} = await moveChunk(guardedClient, chunk)
+    await route.assertOpen()
+    await assertAvailable(client, to.vhost, receivers)
+    return wasDisrupted
+  }
+  return withRouteCleanup(route, () => transferInChunks(client, transfer, runShovel, pace))
+}
+
+/** Moves one chunk, and returns whether it was disrupted. */
+type ShovelRunner = (sizing: Pick<ChunkOptions, 'size' | 'minPrefetchCount'>) => Promise<boolean>
+
+async function transferInChunks(
+  client: HttpClient,
+  {from, to, count}: Transfer,
+  runShovel: ShovelRunner,
+  pace: TransferOptions['pace'],
+): Promise<TransferResult> {
+  const result = {remaining: count, wasDisrupted: false}
+  // Counting a quorum queue would put its first message behind the others that a paced shovel has requeued.
+  const countRemaining = async (unsent: number) =>
+    pace && from.type === 'quorum' && unsent > 0 ? unsent : Math.max(unsent, await countStaged(client, from))
+  let isRepeating = false
+  while (result.remaining > 0) {
+    const room = Math.min(await fetchSafeCapacity(client, to), result.remaining)
+    const {size, minPrefetchCount = 0} = (await pace?.(room)) ?? {size: room}
+    if (size === 0) return {...result, remaining: pace ? await countStaged(client, from) : result.remaining}
+    const unsent = result.remaining - size
+    const wasDisrupted = await runShovel({size: unsent > 0 ? size : 'queue-length', minPrefetchCount})
+    result.wasDisrupted ||= wasDisrupted
+    const remaining = await countRemaining(unsent)
+    if (remaining >= result.remaining) break
+    // A classic queue on another node than the shovel can miss its last acknowledgements.
+    if (isRepeating && from.type === 'classic')
+      client.warn(`some messages were sent to '${to.name}' a second time, so it may have duplicates.`)
+    isRepeating = remaining > unsent
+    result.remaining = remaining
+  }
+  return result
 }
 
 /**

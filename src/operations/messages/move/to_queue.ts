@@ -22,6 +22,7 @@ export async function moveToQueue(client: HttpClient, io: Io, move: QueueMove): 
   const {source, destination, total, filter} = move
   if (total === 0) return createResult(0)
   if (filter) return moveSelected(client, io, move)
+  await move.pacer?.inspect(move.backlog.sampler)
   const route = await TemporaryRoute.toQueue(client, source, destination)
   const options = {...move, route, queue: destination, checks: destination}
   return withRouteCleanup(route, () => moveMessages(client, io, options))

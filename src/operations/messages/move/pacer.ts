@@ -1,0 +1,114 @@
+import type {HttpClient} from '../../../client/http/client.js'
+import {clock} from '../../../lib/clock.js'
+import {ToolError} from '../../../lib/errors.js'
+import {formatApproximateDuration, formatCount, formatQuantity} from '../../../lib/numbers.js'
+import {poll} from '../../../lib/poll.js'
+import {describeRetryDelay} from '../../../model/retention.js'
+import {describeRisk} from '../../../model/risks/risk.js'
+import {findLocalShovelObstacle, hasAmqp10Clients} from '../../state/amqp10.js'
+import type {HeaderFilter} from './header_filter.js'
+import type {TemporaryRoute} from './route.js'
+import {maxSampleSize, type Sampler} from './sample.js'
+import {type MoveSource, mayMissAcknowledgements} from './source.js'
+
+/** The size of a paced chunk, which is 0 after an interruption, and the prefetch count that keeps the order. */
+export interface PacedChunk {
+  size: number
+  minPrefetchCount: number
+}
+
+/** A late chunk makes up for at most this delay, so that a stall does not end in a flood. */
+const maxCatchUpMs = 2000
+
+/** Each chunk costs the redelivered messages of a quorum queue a delivery, so they get this many chunks at most. */
+const maxExtraDeliveries = 6
+
+/** Sizes and delays the chunks of a move with --rate: normally one chunk a second. */
+export class Pacer {
+  /** The number of messages to deliver. With --header, it is known only once they are staged. */
+  total = 0
+  #count = 0
+  #startedAt = 0
+  #dueAt: number | undefined
+  /** The number of redelivered messages at the head of the queue, before the first chunk and now. */
+  readonly #redelivered = {initial: 0, current: 0}
+
+  constructor(
+    readonly rate: number,
+    readonly signal: AbortSignal,
+  ) {}
+
+  /**
+   * Prepares to keep the order of the redelivered messages in a quorum source, unless they are too many or have too few
+   * attempts left. Call it after the checks that may take a sample, and before the move opens its route.
+   */
+  async inspect(sampler: Sampler): Promise<void> {
+    await sampler.findRedelivered()
+    const {minPrefetchCount: count, spareDeliveries, source} = sampler
+    const chunkCount = Math.min(maxExtraDeliveries, Math.ceil(count / this.rate))
+    if (count > maxSampleSize(source) || spareDeliveries < chunkCount) return
+    Object.assign(this.#redelivered, {initial: count, current: count})
+  }
+
+  /** Waits until the next chunk is due, and plans it. @throws ToolError (3) as `TemporaryRoute.assertOpen` does */
+  async next(route: TemporaryRoute, maxSize: number): Promise<PacedChunk> {
+    if (this.#dueAt === undefined) this.#startedAt = clock.now()
+    const dueAt = this.#dueAt ?? this.#startedAt
+    const intervalMs = () => Math.min(1000, Math.ceil(dueAt - clock.now()))
+    await poll(() => route.showProgress(), {until: () => clock.now() >= dueAt, intervalMs, signal: this.signal})
+    if (this.signal.aborted) return {size: 0, minPrefetchCount: 0}
+    const lateMs = Math.min(clock.now() - dueAt, maxCatchUpMs)
+    const {initial, current} = this.#redelivered
+    const minSize = this.#count < initial ? Math.ceil(initial / maxExtraDeliveries) : 0
+    const size = Math.min(maxSize, Math.max(minSize, this.rate * (1 + Math.floor(lateMs / 1000))))
+    this.#dueAt = clock.now() - lateMs + (1000 * size) / this.rate
+    this.#count += size
+    // A shovel takes its chunk plus its prefetch count, and requeues the latter behind any redelivered message that it has
+    // not reached (seen on 3.13.7, 4.2.5 and 4.3).
+    this.#redelivered.current = Math.max(size, current - size)
+    return {size, minPrefetchCount: this.#redelivered.current}
+  }
+
+  describeProgress(): string {
+    const count = Math.min(this.#count, this.total)
+    // The broker may be slower than the rate.
+    const msPerMessage = Math.max(1000 / this.rate, count && (clock.now() - this.#startedAt) / count)
+    const remaining = formatApproximateDuration(msPerMessage * (this.total - count))
+    return `${formatCount(count)} of ${formatQuantity(this.total, 'message')} moved, about ${remaining} left`
+  }
+}
+
+interface PaceRequest {
+  source: MoveSource
+  total: number
+  filter: HeaderFilter | undefined
+  /** The number of messages that match `filter`, if it is known. */
+  selected?: number | undefined
+  signal: AbortSignal
+}
+
+/**
+ * Returns the pacer for --rate; `undefined` without a `rate`, or if one chunk meets it.
+ *
+ * @throws ToolError (2) if small chunks could duplicate, drop, delay or reorder messages
+ */
+export async function planPace(client: HttpClient, rate: number | undefined, request: PaceRequest) {
+  const {total, selected = total, signal} = request
+  if (rate === undefined || selected <= rate) return undefined
+  const reason = await findPaceObstacle(client, request)
+  if (reason) throw new ToolError(`nothing was moved: --rate needs many small shovels, but ${reason}.`, 'differs')
+  return new Pacer(rate, signal)
+}
+
+async function findPaceObstacle(client: HttpClient, {source, filter}: PaceRequest): Promise<string | undefined> {
+  const {vhost, name, risk, retryDelay} = source
+  const cure = 'Move them to a new quorum queue first and go on from there, or leave out --rate'
+  if (await mayMissAcknowledgements(client, source))
+    return `in a cluster, each could duplicate messages of the classic queue '${name}'. ${cure}`
+  if ((await hasAmqp10Clients(client, vhost)) && !(await findLocalShovelObstacle(client)))
+    return `beside the AMQP 1.0 clients of vhost '${vhost}', each would requeue up to 1,000 messages. Leave out --rate`
+  // With --header, the small shovels read from staging queues.
+  if (filter) return undefined
+  if (risk) return `${describeRisk(risk)}. ${cure}`
+  return retryDelay && `${describeRetryDelay(name, retryDelay)}. ${cure}`
+}

@@ -1,0 +1,126 @@
+import {beforeEach, describe, expect, it, vi} from 'vitest'
+import {Pacer} from '../../../../../src/operations/messages/move/pacer.js'
+import type {TemporaryRoute} from '../../../../../src/operations/messages/move/route.js'
+import type {Sampler} from '../../../../../src/operations/messages/move/sample.js'
+import {useFakeClock} from '../../../../helpers/clock.js'
+import {createMessages, FakeBroker} from '../../../../helpers/fake_broker.js'
+import {mockNetwork} from '../../../../helpers/network.js'
+import {run} from '../../../../helpers/run.js'
+
+mockNetwork()
+
+const deadLetters = (count: number, headers = {}) => createMessages(count, {'x-last-death-queue': 'jobs', ...headers})
+const payloads = (count: number) => createMessages(count).map(({payload}) => payload)
+const quorum = {'x-queue-type': 'quorum'}
+
+let broker: FakeBroker
+/** The second and the size of each delivery to `jobs`. */
+let deliveries: [number, number][]
+beforeEach(() => {
+  useFakeClock()
+  broker = new FakeBroker()
+  broker.addQueue('jobs', [], {'x-dead-letter-exchange': 'dlx'})
+  broker.addQueue('failed', deadLetters(12, {cause: 'timeout'}))
+  broker.addExchange('dlx', 'fanout')
+  broker.bind('dlx', 'failed')
+  deliveries = []
+  let startedAt: number | undefined
+  broker.on(/^PUT \/parameters\/shovel/, ({value}) => {
+    const shovel = value as Record<string, string>
+    if (shovel['dest-exchange'] !== 'jobs.rmqctl') return
+    startedAt ??= Date.now()
+    const size = Number(shovel['src-delete-after']) || Number(broker.getPayloads(String(shovel['src-queue']))?.length)
+    deliveries.push([Math.round((Date.now() - startedAt) / 1000), size])
+  })
+})
+
+const addSecondNode = () =>
+  broker.on(/^GET \/nodes/, () => [200, ['one', 'two'].map((host) => ({name: `rabbit@${host}`, running: true}))])
+
+describe.each(['move_messages failed jobs', 'requeue_messages failed'])('%s --rate', (command) => {
+  const move = (...args: string[]) => run('-q', ...command.split(' '), ...args)
+
+  it.each([[[]], [['--header', 'cause=timeout']]])('delivers one chunk a second, with %j', async (flags) => {
+    if (flags.length > 0) broker.queues.get('failed')?.messages.unshift(...deadLetters(40))
+    expect(await move('--rate', '5', ...flags)).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^12 mess/)})
+    expect(deliveries.join(' ')).toBe('0,5 1,5 2,2')
+    expect([broker.getPayloads('jobs'), broker.leftovers]).toEqual([payloads(12), []])
+  })
+
+  it.each([[[]], [['--header', 'cause=timeout']]])('stops at --timeout, with %j', async (flags) => {
+    const {exitCode, stderr} = await move('--rate', '1', '--timeout', '4', ...flags)
+    const moved = Number(broker.getPayloads('jobs')?.length)
+    expect([exitCode, stderr]).toEqual([75, expect.stringContaining(`${moved} of 12 messages were moved`)])
+    expect([broker.getPayloads('failed'), broker.leftovers]).toEqual([payloads(12).slice(moved), []])
+  })
+
+  it('shows other moves that it is alive in every second', async () => {
+    const states = new Set<string>()
+    broker.on(/^PUT \/parameters\/shovel/, () => void states.add(broker.leftovers.join()))
+    expect(await move('--rate', '1')).toMatchObject({exitCode: 0})
+    expect(states.size).toBeGreaterThanOrEqual(12)
+  })
+
+  it.each(['0', '-1', '0.5', 'abc'])('rejects the rate %s', async (rate) => {
+    expect(await move(`--rate=${rate}`)).toMatchObject({exitCode: 64, stderr: expect.stringContaining('--rate')})
+  })
+
+  const amqp10Client = {name: 'one', vhost: '/', user: 'web', protocol: 'AMQP 1-0'}
+  it.each([
+    ['could duplicate messages of the classic queue', addSecondNode],
+    ['AMQP 1.0 clients', () => broker.on(/^GET \/vhosts\/connections/, () => [200, [amqp10Client]])],
+    ['at its delivery limit', () => broker.addQueue('failed', deadLetters(12), {...quorum, 'x-delivery-limit': 5})],
+  ])('refuses small chunks, but not a single one: %s', async (reason, arrange) => {
+    arrange()
+    const refused = await move('--rate', '11', '--allow-data-loss')
+    expect(refused).toMatchObject({exitCode: 2, stderr: expect.stringContaining(reason)})
+    expect(broker.writes).toEqual([])
+    expect(await move('--rate', '12', '--allow-data-loss')).toMatchObject({exitCode: 0})
+  })
+
+  it('paces a quorum queue in a cluster', async () => {
+    addSecondNode()
+    broker.addQueue('failed', deadLetters(12), quorum)
+    expect(await move('--rate', '6')).toMatchObject({exitCode: 0})
+    expect(deliveries.join(' ')).toBe('0,6 1,6')
+  })
+})
+
+describe('Pacer', () => {
+  const route = {showProgress: async () => {}} as TemporaryRoute
+  const createPacer = (rate: number) => new Pacer(rate, new AbortController().signal)
+
+  it('catches up with a slow broker, but not with a long stall', async () => {
+    const pacer = createPacer(10)
+    const sizes = []
+    for (const durationMs of [2000, 60_000, 0, 0]) {
+      sizes.push((await pacer.next(route, 1000)).size)
+      vi.advanceTimersByTime(durationMs)
+    }
+    expect(sizes).toEqual([10, 20, 30, 10])
+  })
+
+  it.each([
+    [30, 16, '5/25 5/20 5/15 5/10 5/5 5/5 1/4 1/3'],
+    [6, 16, '1/5 1/4 1/3 1/2 1/1 1/1 1/1 1/1'],
+    [3, 3, '1/2 1/1 1/1 1/1 1/1 1/1 1/1 1/1'],
+    [30, 5, '1/1 1/1 1/1 1/1 1/1 1/1 1/1 1/1'],
+    [31, 16, '1/1 1/1 1/1 1/1 1/1 1/1 1/1 1/1'],
+  ])('plans for %i redelivered messages with %i spare deliveries', async (minPrefetchCount, spareDeliveries, plan) => {
+    const pacer = createPacer(1)
+    const sampler = {findRedelivered: async () => {}, source: {type: 'quorum'}, minPrefetchCount, spareDeliveries}
+    await pacer.inspect(sampler as Sampler)
+    const chunks = []
+    while (chunks.length < 8) chunks.push(await pacer.next(route, 1000))
+    expect(chunks.map((chunk) => `${chunk.size}/${chunk.minPrefetchCount}`).join(' ')).toBe(plan)
+  })
+
+  it('estimates the remaining time from the rate, or from the speed of a slower broker', async () => {
+    const pacer = createPacer(10)
+    pacer.total = 3010
+    await pacer.next(route, 1000)
+    expect(pacer.describeProgress()).toBe('10 of 3,010 messages moved, about 5 minutes left')
+    vi.advanceTimersByTime(4000)
+    expect(pacer.describeProgress()).toBe('10 of 3,010 messages moved, about 20 minutes left')
+  })
+})
