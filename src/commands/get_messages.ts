@@ -2,6 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
+import {formatMessageSummary} from '../cli/views/message_summary.js'
 import {concatPayloads, formatMessage, toMessageRow, truncatePayload, warnOfRequeues} from '../cli/views/messages.js'
 import type * as messages from '../client/api/messages/index.js'
 import {createNullHeaderWarner} from '../client/api/messages/losses.js'
@@ -16,11 +17,14 @@ import {backUpMessages} from '../operations/messages/backup/backup.js'
 import {BackupFile} from '../operations/messages/backup/backup_file.js'
 import {createLossError} from '../operations/messages/backup/exceeded_messages.js'
 import {lookAtMessages} from '../operations/messages/backup/look.js'
-import {assertHarmless, type Cap, createRefusal} from '../operations/messages/backup/read_checks.js'
+import {assertHarmless, type Cap, createRefusal, findCap} from '../operations/messages/backup/read_checks.js'
 import {assertExactCopy, assertNoneDelayed} from '../operations/messages/backup/result_checks.js'
 import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
 import {describeDeadLettering} from '../operations/messages/move/delivery_limit.js'
+import {Origins} from '../operations/messages/move/origins.js'
+import {distinctiveBytes} from '../operations/messages/move/sample.js'
 import {findPeekDelay, type Peek, type PeekPlan, planPeek, withPeeks} from '../operations/messages/peek.js'
+import {loadVhost} from '../operations/state/load.js'
 import {assertDeadLettersArrive} from '../operations/state/risks.js'
 import {fromJson} from '../output/columns.js'
 import {assertUnbuffered} from '../output/delivery.js'
@@ -40,9 +44,11 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override summary = 'Inspect messages in a queue, or back them up'
   static override description =
     "Fetch messages from a queue and requeue them, unless --remove or --reject is set. In a quorum queue, that counts towards the delivery limit. For details, see 'rmqctl help reference/messages'"
-  static override usage = 'get_messages <queue> [--count <count>] [--remove | --reject] [--raw | --output-file <file>]'
+  static override usage =
+    'get_messages <queue> [--count <count>] [--remove | --reject] [--raw | --output-file <file> | --summary]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --count 5 invoices.failed',
+    '<%= config.bin %> <%= command.id %> --vhost orders --summary invoices.failed',
     '<%= config.bin %> <%= command.id %> --remove --count 1000 --output-file backup.jsonl invoices',
   ]
   static override section = 'Messages'
@@ -63,7 +69,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       min: 1,
       default: 1,
       helpValue: '<count>',
-      summary: 'Maximum number of messages (default: 1)',
+      summary: 'Maximum number of messages (default: 1; with --summary, as many as is safe)',
     }),
     remove: Flags.boolean({exclusive: ['reject'], summary: 'Remove the messages from the queue after printing them'}),
     reject: Flags.boolean({
@@ -79,6 +85,10 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       summary: 'Write the messages to a new file for publish_message --from, instead of printing them',
     }),
     raw: Flags.boolean({summary: 'Print only the payloads, byte for byte. If --count is above 1, a newline ends each'}),
+    summary: Flags.boolean({
+      exclusive: ['remove', 'reject', 'raw', 'output-file', 'truncate'],
+      summary: 'Count the messages by origin, reason and original routing key, instead of printing them',
+    }),
     truncate: Flags.integer({
       // Truncation would discard part of each removed message.
       exclusive: ['remove', 'reject'],
@@ -98,6 +108,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   protected override validate() {
     const {remove, reject, formatter} = this.flags
     if (remove || reject) assertUnbuffered(this.io)
+    if (this.flags.summary) this.printer.defaultFormatter = 'string'
     const path = this.flags['output-file']
     if (path === '' || path === '-') throw new UsageError('--output-file requires a file name')
     if (path && formatter !== undefined && this.printer.formatterName !== 'json_stream')
@@ -137,9 +148,8 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     const needsRoute = reject && !isLossAllowed
     const guard = needsRoute && (await runCheck(this.client, () => assertDeadLettersArrive(this.client, queue)))
     const client = guard ? this.client.withGuard(guard) : this.client
-    const {plan, cap} = await this.#plan(queue)
+    const {plan, cap, count} = await this.#plan(queue)
     const ackMode = this.#ackMode
-    const count = cap?.count ?? this.flags.count
     const fetchedCount = await withPeeks(this.client, this.context, plan, (peek) => {
       const reading = {queue, plan, peek, count, cap}
       return ackMode === 'keep' ? this.#inspect(reading) : this.#drain(client, ackMode, reading)
@@ -150,15 +160,21 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       await assertNoneDelayed(this.client, queue, fetchedCount)
   }
 
-  async #plan(queue: queues.Queue): Promise<{plan: PeekPlan; cap: Cap | undefined}> {
-    const {count, 'allow-data-loss': isLossAllowed} = this.flags
+  async #plan(queue: queues.Queue): Promise<Pick<Reading, 'plan' | 'cap' | 'count'>> {
+    const {summary, 'allow-data-loss': isLossAllowed} = this.flags
     const isLook = this.#ackMode === 'keep'
-    const peekCount = !isLook && this.#isChunked ? 1 : count
-    const plan = await planPeek(this.client, queue, isLook || isLossAllowed ? 0 : peekCount, true)
+    const firstCount = !isLook && this.#isChunked ? 1 : this.flags.count
+    const plan = await planPeek(this.client, queue, isLook || isLossAllowed ? 0 : firstCount, true)
     const kind = isLook ? 'look' : this.#isBackup ? 'backup' : 'removal'
+    const safeCount = summary && !this.#hasCount ? findCap({queue, plan, kind}).count : undefined
+    const peekCount = safeCount ?? firstCount
     const cap = isLossAllowed ? undefined : await assertHarmless(this.client, {queue, plan, peekCount, kind})
     if (plan.deadLetterQueues.length > 0) this.warn(`${describeDeadLettering(queue.name, plan.deadLetterQueues)}.`)
-    return {plan, cap}
+    return {plan, cap, count: safeCount ?? cap?.count ?? this.flags.count}
+  }
+
+  get #hasCount(): boolean {
+    return this.invocation.options.has('count')
   }
 
   get #ackMode() {
@@ -182,14 +198,21 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   /** Prints messages that stay in the queue, and returns their number. */
   async #inspect(reading: Reading): Promise<number> {
     const {queue, plan, cap} = reading
-    const {truncate, 'allow-data-loss': isLossAllowed} = this.flags
+    const {summary, 'allow-data-loss': isLossAllowed} = this.flags
+    const truncate = summary ? distinctiveBytes : this.flags.truncate
+    const state = summary && (await loadVhost(this.client, queue.vhost, {queues: 'all', exchanges: 'all'}))
     const look = await lookAtMessages(this.client, this.context, {...reading, truncate, isLossAllowed})
     const {received, lostCount} = look
     warnOfRequeues(this.io, queue.name, plan, look.counted)
     // The length of the queue was stale.
     if (cap && received.at(-1)?.message_count && lostCount === 0)
       throw createRefusal(cap.reason, 'nothing was shown or saved')
-    await this.#printMessages(received.map((each) => (truncate === undefined ? each : truncatePayload(each, truncate))))
+    if (state)
+      await this.printer.printResult(formatMessageSummary(queue.name, received, new Origins(state, queue.name)))
+    else
+      await this.#printMessages(
+        received.map((each) => (truncate === undefined ? each : truncatePayload(each, truncate))),
+      )
     if (isLossAllowed) return received.length
     if (lostCount > 0) throw createLossError(queue.name, lostCount)
     if (this.#file) await assertExactCopy(this.client, queue.vhost, this.#file.path, received)

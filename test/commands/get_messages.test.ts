@@ -3,7 +3,7 @@ import {beforeEach, describe, expect, it} from 'vitest'
 import {useFakeClock} from '../helpers/clock.js'
 import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.js'
 import {omittedQueues} from '../helpers/network.js'
-import {run} from '../helpers/run.js'
+import {run, runAs} from '../helpers/run.js'
 import {writeTemporaryFile} from '../helpers/stub_broker.js'
 
 const backup = ['get_messages', 'orders', '--remove', '--formatter', 'json_stream']
@@ -17,6 +17,81 @@ let broker: FakeBroker
 beforeEach(() => {
   broker = new FakeBroker()
   broker.addQueue('orders', createMessages(3))
+})
+
+describe('get_messages --summary', () => {
+  const deadLetter = (queue: string, reason: string, key: string, time: number) => ({
+    payload: 'dead',
+    routingKey: 'failed',
+    headers: {
+      'x-last-death-queue': queue,
+      'x-death': [{queue, reason, exchange: 'events', count: 1, time, 'routing-keys': [key]}],
+    },
+  })
+  const summarize = (...flags: string[]) => run('get_messages', 'failed', '--summary', ...flags)
+
+  beforeEach(() => {
+    useFakeClock()
+    broker.addQueue('jobs', [], {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'})
+  })
+
+  it('counts by origin, reason and original key, the largest group first', async () => {
+    const retried = deadLetter('delay', 'expired', 'orders', 5)
+    const fault = {'NServiceBus.FailedQ': 'orders', 'NServiceBus.ExceptionInfo.ExceptionType': 'Timeout'}
+    broker.addQueue('failed', [
+      deadLetter('jobs', 'expired', 'paid', 0),
+      ...[120, 180, 60].map((time) => deadLetter('jobs', 'rejected', 'paid', time)),
+      deadLetter('gone', 'rejected', '', 0),
+      {...retried, headers: {...retried.headers, ...fault}},
+      {payload: 'plain', headers: {'x-death': 'forged'}},
+    ])
+    expect(await summarize()).toEqual({
+      exitCode: 0,
+      stderr: '',
+      stdout: `Summary of 7 ready messages in 'failed':
+Messages  Origin                 Reason    Routing key  Oldest                Newest
+3         jobs                   rejected  paid         1970-01-01T00:01:00Z  1970-01-01T00:03:00Z
+1         jobs                   expired   paid         1970-01-01T00:00:00Z  1970-01-01T00:00:00Z
+1         gone (cannot requeue)  rejected  (empty)      1970-01-01T00:00:00Z  1970-01-01T00:00:00Z
+1         orders                 Timeout   failed       -                     -
+1         -                      -         failed       -                     -
+`,
+    })
+    expect(broker.getPayloads('failed')).toHaveLength(7)
+  })
+
+  it.each([
+    ['classic', [], 'the first 2,500 of 2,600'],
+    ['classic', ['--count', '1'], 'the first 1 of 2,600'],
+    ['quorum', [], 'the first 30 of 2,600'],
+  ])('says how much of a %s queue it has read with %j', async (type, flags, scope) => {
+    broker.addQueue('failed', createMessages(2600), {'x-queue-type': type})
+    expect((await summarize(...flags)).stdout).toContain(`Summary of ${scope} ready messages`)
+  })
+
+  it('prints JSON, with null for what no header tells', async () => {
+    broker.addQueue('failed', createMessages(3))
+    const unknown = {origin: null, reason: null, oldest: null, newest: null}
+    const groups = [{messages: 2, requeueable: false, routing_key: 'failed', ...unknown}]
+    const {stdout} = await summarize('--json', '--count', '2')
+    expect(JSON.parse(stdout)).toEqual({queue: 'failed', inspected: 2, ready: 3, groups})
+  })
+
+  it('says that an empty queue has no ready messages', async () => {
+    broker.addQueue('failed')
+    expect(await summarize()).toMatchObject({exitCode: 0, stdout: "No messages are ready in 'failed'.\n"})
+  })
+
+  it('keeps hostile headers on their line, also with colours', async () => {
+    broker.addQueue('failed', [deadLetter('a\nb', '\u001b[31mred', 'c\rd', 0)])
+    const {stdout} = await runAs('rmqctl', {FORCE_COLOR: '1'}, 'get_messages', 'failed', '--summary')
+    expect(stdout.split('\n')).toHaveLength(4)
+    expect(['\r', '\u001b'].filter((character) => stdout.includes(character))).toEqual([])
+  })
+
+  it.each(['--remove', '--reject', '--raw', '--truncate=1', '--output-file=a'])('excludes %s', async (flag) => {
+    expect(await summarize(flag)).toMatchObject({exitCode: 64, stderr: expect.stringContaining('cannot be combined')})
+  })
 })
 
 describe('get_messages', () => {

@@ -7,9 +7,10 @@ import {describe, type TestContext, vi} from 'vitest'
 
 import {InterceptingProxy, passThrough} from '../../helpers/intercepting_proxy.js'
 import {it as isolatedIt} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue, requeueHead} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueue, rejectAll, requeueHead} from '../../helpers/live/queue_messages.js'
 import {sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
+import {waitForMessages} from '../../helpers/live/statistics.js'
 import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
 import {isVersionAtLeast} from '../../helpers/live/version.js'
 
@@ -69,6 +70,35 @@ describe.concurrent('a look', () => {
         }
         expect(await drainQueue(broker, vhost, name), name).toEqual(ids(200))
       }
+    },
+  )
+
+  it.for([
+    ['classic', 50],
+    ['quorum', orderedCount],
+  ] as const)(
+    'summarises as much of a %s dead-letter queue as keeps its order',
+    async ([type, inspected], {isolatedVhost: {vhost, rmqctl, declare}, logIn, expect}) => {
+      await declare('dead', '--type', type)
+      await declare('jobs', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
+      await fillQueue(broker, vhost, 'dead', 2)
+      await fillQueue(broker, vhost, 'jobs', 48)
+      await rejectAll(broker, vhost, 'jobs', 48)
+      await waitForMessages(broker, vhost, 'dead', 50)
+      const time = expect.stringMatching(/^20\d\d-.*Z$/)
+      const rejected = {origin: 'jobs', requeueable: true, reason: 'rejected', routing_key: 'jobs'}
+      const plain = {origin: null, requeueable: false, reason: null, routing_key: 'dead', oldest: null, newest: null}
+      const groups = [
+        {messages: inspected - 2, ...rejected, oldest: time, newest: time},
+        {messages: 2, ...plain},
+      ]
+      const {stdout} = await rmqctl('get_messages', await logIn(), '--summary', '--json', 'dead')
+      expect(JSON.parse(stdout)).toEqual({queue: 'dead', inspected, ready: 50, groups})
+      const title = `Summary of ${type === 'quorum' ? `the first ${inspected} of ` : ''}50 ready messages`
+      expect((await rmqctl('get_messages', '--summary', 'dead')).stdout).toContain(title)
+      const {exitCode} = await rmqctl('get_messages', '--summary', '--count=50', 'dead')
+      expect(exitCode).toBe(type === 'quorum' ? 2 : 0)
+      expect(await drainQueue(broker, vhost, 'dead')).toEqual([...ids(2), ...ids(48)])
     },
   )
 

@@ -76,7 +76,12 @@ async function assertCanBackUp(client: HttpClient, queue: Queue): Promise<void> 
     )
 }
 
-function findCap({queue: {name, type}, plan: {risk, maxCount, orderedCount}, kind}: Read): Cap {
+/** Returns the most messages that one request can fetch without harm. */
+export function findCap({
+  queue: {name, type},
+  plan: {risk, maxCount, orderedCount},
+  kind,
+}: Omit<Read, 'peekCount'>): Cap {
   const isLook = kind === 'look'
   const toCap = (count: number, harm: string): Cap => {
     const move = type === 'quorum' ? 'move them all to a classic queue' : 'move them in parts to other queues'

@@ -39,7 +39,7 @@ function listBoundKeys(state: VhostState, queue: string): (string | undefined)[]
 }
 
 /** Spring republishes a failed message itself, and records its key in a header of its own. */
-function readOriginalKey(message: ReceivedMessage, queue: string): string {
+export function readOriginalKey(message: ReceivedMessage, queue: string): string {
   const {headers = {}} = getProperties(message)
   const key = headers['x-original-routingKey']
   if (typeof key === 'string') return key

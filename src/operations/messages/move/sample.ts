@@ -27,7 +27,7 @@ export interface Sample {
 export const maxSampleSize = ({type}: Pick<MoveSource, 'type'>): number => (type === 'quorum' ? 30 : 1000)
 
 /** `OrderedPeek` tells messages apart by their content, so it gets the start of each payload. */
-const distinctiveBytes = 1024
+export const distinctiveBytes = 1024
 
 /** The rotation of an `OrderedPeek` counts as up to two deliveries, and the shovel that follows as one. */
 const deliveriesPerMove = 3
