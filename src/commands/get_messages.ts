@@ -12,6 +12,7 @@ import {QueueNotFound} from '../client/broker_errors.js'
 import type {HttpClient} from '../client/http/client.js'
 import {runCheck} from '../client/http/revalidation.js'
 import {ToolError, UsageError} from '../lib/errors.js'
+import {formatCount, formatQuantity} from '../lib/numbers.js'
 import {pluralize} from '../lib/text.js'
 import {backUpMessages} from '../operations/messages/backup/backup.js'
 import {BackupFile} from '../operations/messages/backup/backup_file.js'
@@ -133,12 +134,13 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     }
     this.#file.close()
     if (this.printer.isQuiet) return
-    const {count, remainingCount} = this.#file
-    if (!this.invocation.options.has('formatter')) this.io.log(`Wrote ${pluralize(count, 'message')} to ${path}.`)
-    if (remainingCount && count >= this.flags.count)
-      this.warn(
-        `the file omits ${pluralize(remainingCount, 'more message')} in the queue, because --count is ${this.flags.count}.`,
-      )
+    const {count, remainingCount = 0} = this.#file
+    const omitted = count >= this.flags.count ? remainingCount : 0
+    const share = `${formatCount(count)} of ${formatQuantity(count + omitted, 'message')}`
+    const written = omitted > 0 && this.#hasCount ? share : pluralize(count, 'message')
+    if (!this.invocation.options.has('formatter')) this.io.log(`Wrote ${written} to ${path}.`)
+    if (omitted > 0 && !this.#hasCount)
+      this.warn(`the file omits ${pluralize(omitted, 'more message')} in the queue, because --count is 1.`)
   }
 
   async #getMessages(): Promise<void> {

@@ -285,11 +285,24 @@ describe('get_messages --output-file', () => {
     expect(broker.getPayloads('orders')).toEqual(['m1'])
   })
 
-  it.each(['--remove', '--formatter=json_stream'])('warns with %s if --count leaves messages out', async (flag) => {
-    expect(await run('get_messages', 'orders', flag, '--output-file', file)).toMatchObject({
-      exitCode: 0,
-      stderr: 'Warning: the file omits 2 more messages in the queue, because --count is 1.\n',
-    })
+  it.each(['--remove', '--formatter=json_stream'])(
+    'warns with %s if the default --count leaves messages out',
+    async (flag) => {
+      expect(await run('get_messages', 'orders', flag, '--output-file', file)).toMatchObject({
+        exitCode: 0,
+        stderr: 'Warning: the file omits 2 more messages in the queue, because --count is 1.\n',
+      })
+    },
+  )
+
+  it.each([
+    [['--count=1000'], '1,000 of 1,200 messages'],
+    [['--count=1', '--remove'], '1 of 1,200 messages'],
+    [['--count=2000'], '1200 messages'],
+  ])('says with %j that it wrote %s, and does not warn', async (flags, written) => {
+    broker.addQueue('orders', createMessages(1200))
+    const outcome = await run('get_messages', 'orders', '--output-file', file, ...flags)
+    expect(outcome).toEqual({exitCode: 0, stdout: `Wrote ${written} to ${file}.\n`, stderr: ''})
   })
 
   it.each([

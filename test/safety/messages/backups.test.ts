@@ -228,11 +228,11 @@ describe('get_messages --remove from a quorum queue with redelivered messages', 
   it.each([5, 20, 25, 30])('saves exactly the %d messages that it removes, in order', async (count) => {
     rmSync(file, {force: true})
     const args = ['get_messages', '-p', vhost, '--remove', '--count', `${count}`, '--output-file', file, 'returned']
-    const {exitCode, stderr} = await runRmqctl(broker, args, asRmqctl)
+    const {exitCode, stdout, stderr} = await runRmqctl(broker, args, asRmqctl)
     expect(exitCode, stderr).toBe(0)
     expect([...payloadsIn(file), ...(await drainQueue(broker, vhost, 'returned'))]).toEqual(numbers(30))
     expect(payloadsIn(file)).toHaveLength(count)
-    expect(stderr).toMatch(count === 30 ? /^$/ : `the file omits ${30 - count} more messages`)
+    expect([stdout, stderr]).toEqual([`Wrote ${count < 30 ? `${count} of ` : ''}30 messages to ${file}.\n`, ''])
   })
 
   it('prints only the one that it removes with --allow-data-loss', async () => {

@@ -81,7 +81,10 @@ describe('--output-file', () => {
 
   it('writes a private file that restores each message, and never overwrites it', async () => {
     const file = createPath()
-    expect(await runProcess(backUp(file))).toMatchObject({exitCode: 0, stdout: `Wrote 150 messages to ${file}.\n`})
+    expect(await runProcess(backUp(file))).toMatchObject({
+      exitCode: 0,
+      stdout: `Wrote 150 of 200 messages to ${file}.\n`,
+    })
     expect(await runProcess(backUp(file))).toMatchObject({exitCode: 74})
     expect(statSync(file).mode & 0o777).toBe(0o600)
     expect(await restore(file)).toMatchObject({exitCode: 0})
