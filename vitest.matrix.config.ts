@@ -67,6 +67,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/replace/failed_operations': ['3.13.7', '4.2.5'],
   'safety/replace/interrupted_conversions': ['4.3'],
   'safety/replace/lease.slow': ['3.10.8', '4.2.5', '4.3'],
+  'safety/replace/named_conversions': ['3.13.7', '4.2.5', '4.3'],
   'safety/replace/replaced_quorum_queues': ['3.13.7', '4.2.5', '4.3'],
   'safety/replace/stale_replicas': ['3.10.8', '4.2.5', '4.3'],
   'safety/replace/untrusted_journals': ['3.10.8', '4.2.5', '4.3'],

@@ -6,16 +6,19 @@ import {abortAndReport} from '../cli/plans/abort.js'
 import {PlanRunner, planExits, planFlags, recoveryFlags} from '../cli/plans/plan_runner.js'
 import {compilePattern} from '../cli/views/conditions.js'
 import * as vhosts from '../client/api/vhosts/index.js'
-import {UsageError} from '../lib/errors.js'
+import {ignoreError, ToolError, UsageError} from '../lib/errors.js'
 import {describePreservingPolicies} from '../model/behaviour/policies.js'
 import type {NamedPolicy} from '../model/policy.js'
 import {toDesiredState} from '../operations/definitions/load/reader.js'
 import {compareWithBroker} from '../operations/definitions/plan/comparison.js'
 import {planQuorumConversion} from '../operations/definitions/plan/conversion.js'
 import type {AnalysisOptions} from '../operations/definitions/plan/effects.js'
+import {listRequiredFlags} from '../operations/definitions/report/report.js'
 import {queueCommandArgs} from '../operations/diagnostics/finding.js'
 import type {Requirements} from '../operations/preflight.js'
 import type {RunSelection} from '../operations/replace/recovery.js'
+
+type ConversionScope = {names?: string[] | undefined; match?: string | undefined; ignoresClients: boolean}
 
 export default class ConvertQueues extends MultiStepCommand<typeof ConvertQueues> {
   static override summary = 'Convert classic queues to quorum queues, preserving their messages'
@@ -53,15 +56,19 @@ export default class ConvertQueues extends MultiStepCommand<typeof ConvertQueues
   static override limits = {idleMs: 0}
 
   readonly #planRunner = new PlanRunner(this, {
-    compare: (options) => this.#compare(options),
+    compare: (options) =>
+      this.#compare(options, {
+        names: this.args.queue,
+        match: this.flags.match,
+        ignoresClients: this.flags['ignore-clients'],
+      }),
     getFlags: () => ({...this.flags, replace: true, 'trust-journal': this.flags['trust-journal'] ?? []}),
   })
 
   #policies: {added: NamedPolicy[]; obsolete: NamedPolicy[]} | undefined
 
-  get #selection(): RunSelection {
-    const {queue: names} = this.args
-    const isMatch = compilePattern(this.flags.match)
+  #select(names?: readonly string[], match?: string): RunSelection {
+    const isMatch = compilePattern(match)
     const includesVhost = (name: string) => this.flags['all-vhosts'] || name === this.flags.vhost
     return {
       includesVhost,
@@ -84,15 +91,24 @@ export default class ConvertQueues extends MultiStepCommand<typeof ConvertQueues
       : {purpose, features: ['quorumQueues'], tag: 'policymaker', needsStatistics: true}
   }
 
-  async #compare(options: AnalysisOptions) {
+  /** Converting all queues also changes the default queue type, so that clients can still declare them without a type. */
+  async #canConvertAll(options: AnalysisOptions): Promise<boolean> {
+    if (!this.args.queue && this.flags.match === undefined) return false
+    const {plan} = (await this.#compare(options, {ignoresClients: true}).catch(ignoreError(ToolError))) ?? {}
+    if (!plan || plan.changes.some(({blocker}) => blocker)) return false
+    return listRequiredFlags(plan).every((flag) => flag === 'replace' || flag === 'disconnect')
+  }
+
+  async #compare(options: AnalysisOptions, {names, match, ignoresClients}: ConversionScope) {
     const {client, flags} = this
-    const selection = this.#selection
+    const selection = this.#select(names, match)
     const vhostNames = flags['all-vhosts'] ? await vhosts.listNames(client) : [flags.vhost]
     const {definitions, notes, loaded, addedPolicies, obsoletePolicies} = await planQuorumConversion(client, {
       vhosts: vhostNames,
-      names: this.args.queue ?? [],
+      names: names ?? [],
       selection,
-      ignoresClients: flags['ignore-clients'],
+      ignoresClients,
+      canConvertAll: () => this.#canConvertAll(options),
     })
     // A plan that follows a recovery no longer has the converted queues.
     this.#policies ??= {added: addedPolicies, obsolete: obsoletePolicies}
@@ -135,6 +151,7 @@ export default class ConvertQueues extends MultiStepCommand<typeof ConvertQueues
   }
 
   #abort(): Promise<void> {
-    return abortAndReport(this, {selection: this.#selection, vhost: this.flags.vhost, flags: this.flags})
+    const selection = this.#select(this.args.queue, this.flags.match)
+    return abortAndReport(this, {selection, vhost: this.flags.vhost, flags: this.flags})
   }
 }

@@ -205,6 +205,21 @@ describe('convert_queues', () => {
     })
   })
 
+  it.each([
+    [['used'], 'pika', 'Leave out the queue names to convert the whole virtual host'],
+    [['--match', 'used'], 'pika', 'Leave out --match to convert the whole virtual host'],
+    [['used'], 'py-amqp', 'To convert anyway'],
+  ])('refuses %j beside a client of %s with the advice: %s', async (args, library, advice) => {
+    const queues = [createClassicQueue('other'), createClassicQueue('used')]
+    const consumers: BrokerState['consumers'] = [
+      ['other', library],
+      ['used', 'pika'],
+    ]
+    broker({queues, consumers})
+    const stderr = expect.stringMatching(`fail with 406, .*\\)\\. ${advice}.* --ignore-clients`)
+    expect(await plan(...args)).toMatchObject({exitCode: 2, stderr})
+  })
+
   it('waits until the channel of a new consumer reports its global QoS before 4.0', async () => {
     useFakeClock()
     const connection = '10.0.0.1:0 -> 10.0.0.9:5672'

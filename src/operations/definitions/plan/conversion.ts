@@ -33,6 +33,8 @@ export interface ConversionOptions {
   selection: RunSelection
   /** Whether to convert a queue even if that breaks its clients. */
   ignoresClients: boolean
+  /** Whether converting all queues of the virtual hosts would harm neither clients nor messages. Called before a refusal. */
+  canConvertAll?: () => Promise<boolean>
 }
 
 /** A planned conversion to quorum queues: the definitions to apply, and notes for the user without full stops. */
@@ -80,10 +82,14 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
     conversions.push(planVhostConversion({unfinished, state, ...clients}, options))
   }
   const incompatibilities = conversions.flatMap((each) => each.incompatibilities)
-  if (incompatibilities.length > 0 && (options.names.length > 0 || !conversions.some(({hasWork}) => hasWork)))
+  if (incompatibilities.length > 0 && (options.names.length > 0 || !conversions.some(({hasWork}) => hasWork))) {
+    const cure = (await options.canConvertAll?.())
+      ? `Leave out ${options.names.length > 0 ? 'the queue names' : '--match'} to convert the whole virtual host, which avoids that. Otherwise, accept it with --ignore-clients`
+      : 'To convert anyway, add --ignore-clients'
     throw new NothingChanged(
-      `${incompatibilities.join('. ')}. To convert anyway, add --ignore-clients. While clients use a queue or the default exchange, --disconnect is needed too.`,
+      `${incompatibilities.join('. ')}. ${cure}. While clients use a queue or the default exchange, --disconnect is needed too.`,
     )
+  }
   return {
     loaded,
     addedPolicies: conversions.flatMap((each) => each.policies),
