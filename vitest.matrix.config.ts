@@ -23,6 +23,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/access/lockout': ['3.10.8', '4.2.5'],
   'safety/access/users': ['3.10.8', '4.2.5', '4.3'],
   'safety/access/vhosts': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
+  'safety/definitions/cluster_diffs': ['3.13.7', '4.2.5', '4.3'],
   'safety/definitions/dumps': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
   'safety/definitions/idle_queues': ['3.13.7', '4.2.5', '4.3'],
   'safety/definitions/indirect_losses': ['3.13.7', '4.2.5', '4.3'],

@@ -7,9 +7,11 @@ import {connect} from '../config/connect.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {endSentence, formatList} from '../lib/text.js'
 import {groupByCategory, toExport} from '../operations/definitions/apply/undo.js'
-import {kinds} from '../operations/definitions/kinds/index.js'
+import {kinds, permission, topicPermission, user} from '../operations/definitions/kinds/index.js'
+import type {DefinitionItem} from '../operations/definitions/kinds/kind.js'
 import {loadDesiredState, toDesiredState} from '../operations/definitions/load/reader.js'
 import {type Comparison, compareWithBroker} from '../operations/definitions/plan/comparison.js'
+import {ItemFilter} from '../operations/definitions/plan/item_filter.js'
 import {fetchUserDefinedItems} from '../operations/definitions/plan/live_state.js'
 import {hasWrites} from '../operations/definitions/plan/plan.js'
 import {assertSourceVhost, listReadableKinds} from '../operations/definitions/plan/readable_kinds.js'
@@ -89,10 +91,20 @@ export default class Diff extends ApiCommand<typeof Diff> {
       const definitions = {rmqctl: {covers_vhosts: true}, ...groupByCategory([], readKinds), ...toExport('', items)}
       const desired = await toDesiredState(source.url, definitions, options)
       const pruning = {prune: true, pruneUsers: true, pruneVhosts: explicitVhost === undefined}
-      return await compareWithBroker(client, desired, {...scope, ...pruning})
+      const filter = readKinds.includes(user) ? await this.#omitOtherUsers(items) : scope.filter
+      return await compareWithBroker(client, desired, {...scope, ...pruning, filter})
     } finally {
       await source.close()
     }
+  }
+
+  /** With --vhost, selects only the users that have permissions there on either cluster. */
+  async #omitOtherUsers(sourceItems: readonly DefinitionItem[]): Promise<ItemFilter> {
+    const {client, flags, explicitVhost} = this
+    if (explicitVhost === undefined) return new ItemFilter(flags.only)
+    const grants = await fetchUserDefinedItems(client, explicitVhost, [permission, topicPermission])
+    const names = new Set([...sourceItems, ...grants].map(({item}) => item.user))
+    return new ItemFilter(flags.only, (kind, item) => kind !== user || names.has(item.name))
   }
 
   protected override banner() {

@@ -9,9 +9,13 @@ export class ItemFilter {
 
   /**
    * @param selectors the values of `--only`, such as `policies`, `queues,exchanges` or `queues/^billing\.`
+   * @param isInScope excludes objects whatever the selectors are
    * @throws ToolError (64) for an unknown object type or an invalid regular expression
    */
-  constructor(selectors: readonly string[] = []) {
+  constructor(
+    selectors: readonly string[] = [],
+    readonly isInScope = (_kind: Kind, _item: JsonObject) => true,
+  ) {
     this.#selectors = selectors.map((selector) => {
       const [, names = '', pattern = ''] = /^([^/]*)\/?(.*)$/s.exec(selector) ?? []
       try {
@@ -31,8 +35,9 @@ export class ItemFilter {
     this.isEmpty || this.#selectors.some(({selectedKinds}) => selectedKinds.includes(kind))
 
   matches = (kind: Kind, item: JsonObject): boolean =>
-    this.isEmpty ||
-    this.#selectors.some(({selectedKinds, pattern}) => selectedKinds.includes(kind) && pattern.test(nameOf(item)))
+    this.isInScope(kind, item) &&
+    (this.isEmpty ||
+      this.#selectors.some(({selectedKinds, pattern}) => selectedKinds.includes(kind) && pattern.test(nameOf(item))))
 }
 
 function parseKindName(name: string): Kind[] {
