@@ -47,6 +47,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/messages/delayed_retry': ['4.3'],
   'safety/messages/error_queues': ['3.10.8', '4.2.5'],
   'safety/messages/interrupted_requeues': ['3.13.7', '4.2.5', '4.3'],
+  'safety/messages/lasting_exchanges': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
   'safety/messages/moved_messages': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
   'safety/messages/moves': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
   'safety/messages/paced_moves': ['3.13.7', '4.2.5', '4.3'],

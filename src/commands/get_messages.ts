@@ -20,7 +20,6 @@ import {createLossError} from '../operations/messages/backup/exceeded_messages.j
 import {lookAtMessages} from '../operations/messages/backup/look.js'
 import {assertHarmless, type Cap, createRefusal, findCap} from '../operations/messages/backup/read_checks.js'
 import {assertExactCopy, assertNoneDelayed} from '../operations/messages/backup/result_checks.js'
-import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
 import {describeDeadLettering} from '../operations/messages/move/delivery_limit.js'
 import {Origins} from '../operations/messages/move/origins.js'
 import {distinctiveBytes} from '../operations/messages/move/sample.js'
@@ -155,7 +154,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     const fetchedCount = await withPeeks(this.client, this.context, plan, (peek) => {
       const reading = {queue, plan, peek, count, cap}
       return ackMode === 'keep' ? this.#inspect(reading) : this.#drain(client, ackMode, reading)
-    }).finally(() => this.printer.printNotes(describeLastingExchanges(this.client)))
+    })
     // A look that delays messages itself has fetched them.
     const needsAll = ackMode !== 'keep' || (this.#file && !findPeekDelay(plan, count))
     if (plan.hasRetryDelay && needsAll && fetchedCount < this.flags.count)

@@ -10,7 +10,6 @@ import {DryRunEnd} from '../client/http/guards.js'
 import {type Need, ownObjectNeeds, toNeed} from '../client/http/needs.js'
 import {ignoreError, ToolError, UsageError} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
-import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
 import {type Backlog, countBacklog} from '../operations/messages/move/backlog.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {fetchMoveDestination, type MoveDestination} from '../operations/messages/move/destination.js'
@@ -139,7 +138,6 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
         return this.#printPreview(destination, total, backlog)
       }
       const result = await move()
-      this.printer.printNotes(describeLastingExchanges(client))
       const summary = await summarizeMove(client, {result, source, cancellation, destination})
       const shortfall = findShortfall(source, backlog, filter !== undefined && ready > 0 && result.total === 0)
       if (summary && shortfall)

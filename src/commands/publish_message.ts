@@ -8,7 +8,6 @@ import {formatList} from '../lib/text.js'
 import {QueueUnavailable} from '../model/queue_counts.js'
 import {Publications} from '../operations/messages/backup/publications.js'
 import {MessageRestorer} from '../operations/messages/backup/restore.js'
-import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
 
 export default class PublishMessage extends MultiStepCommand<typeof PublishMessage> {
   static override summary = 'Publish a message'
@@ -102,7 +101,6 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
       throw new AlreadyReported(exitCodes.partial)
     }
     removeHook()
-    this.printer.printNotes(describeLastingExchanges(this.client))
     this.#assertAllPublished(publications)
     this.#assertAllRouted(publications)
     this.#assertUnaltered(publications)

@@ -7,7 +7,6 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {formatMovePreview} from '../cli/views/move_preview.js'
 import {createRemainderError, describeDoubts, formatRequeueResult} from '../cli/views/requeue.js'
 import {type Need, ownObjectNeeds, toNeed} from '../client/http/needs.js'
-import {describeLastingExchanges} from '../operations/messages/lasting_exchange.js'
 import {type Backlog, countBacklog} from '../operations/messages/move/backlog.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
@@ -113,7 +112,6 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
       if (this.isDryRun) return this.#printPreview(await previewRequeue(client, this.context, options), total, backlog)
       const outcome = await requeueMessages(client, this.context, options)
       const {result, requeued, unmatched} = outcome
-      this.printer.printNotes(describeLastingExchanges(client))
       const isLimited = this.flags.count !== undefined || backlog.messages > total
       if (!result.wasDisrupted) await this.printer.printResult(formatRequeueResult(source, outcome, isLimited))
       if ((await summarizeMove(client, {result, source, cancellation})) === undefined) return undefined

@@ -29,8 +29,7 @@ describe('move_messages', () => {
     expect(await run('move_messages', 'a', 'b')).toEqual({
       exitCode: 0,
       stdout: "Moving messages from 'a' to 'b' in vhost '/' ...\n3 messages moved\n",
-      stderr:
-        "Note: keep the new exchange 'b.rmqctl': consumers may publish retries to the exchange that delivered a message.\n",
+      stderr: '',
     })
     expect(contents()).toEqual({a: [], b: ['m1', 'm2', 'm3']})
     expect(broker.leftovers).toEqual([])

@@ -111,7 +111,7 @@ describe('requeue_messages', () => {
 
   it('leaves the messages beyond --count without a note', async () => {
     broker.addQueue('failed', ['orders', 'orders', 'mails'].map(deadLetter))
-    expect((await run('requeue_messages', 'failed', '--count', '1')).stderr).toMatch(/^Note: keep the new .*\n$/)
+    expect((await run('requeue_messages', 'failed', '--count', '1')).stderr).toBe('')
     expect(broker.getPayloads('failed')).toEqual(['from orders', 'from mails'])
   })
 

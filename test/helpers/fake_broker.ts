@@ -292,6 +292,7 @@ export class FakeBroker {
       case 'POST queues':
         return this.#getMessages(name, body)
       case 'PUT exchanges':
+        if ((body.arguments as Fields | undefined)?.['alternate-exchange'] === false) return invalidArgument
         this.addExchange(name, String(body.type), body)
         return [201]
       case 'DELETE exchanges':
@@ -305,7 +306,8 @@ export class FakeBroker {
       }
       case 'POST bindings': {
         const [source = '', type, destination = ''] = segments
-        if (type === 'q' && !this.queues.has(destination)) return [404, notFound]
+        const lacksExchange = source.endsWith('.rmqctl') && !this.exchanges.has(source)
+        if (lacksExchange || (type === 'q' && !this.queues.has(destination))) return [404, notFound]
         this.bind(source, destination, '', {...body, destination_type: type === 'q' ? 'queue' : 'exchange'})
         return [201]
       }
@@ -439,6 +441,8 @@ function enqueue(queue: FakeQueue, message: FakeMessage): boolean {
   queue.publishCount++
   return true
 }
+
+const invalidArgument: Reply = [400, {error: 'bad_request', reason: "invalid type 'bool' for arg 'alternate-exchange'"}]
 
 /** RabbitMQ's response to a user who lacks a permission. */
 export const accessRefused: Reply = [401, {error: 'not_authorised', reason: 'Access refused.'}]

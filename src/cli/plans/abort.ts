@@ -2,7 +2,6 @@ import {ignoreNotFound} from '../../client/broker_errors.js'
 import {NothingChanged, ToolError} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
 import {describeMessages} from '../../model/queue_counts.js'
-import {describeLastingExchanges} from '../../operations/messages/lasting_exchange.js'
 import {preflight} from '../../operations/preflight.js'
 import {type AbortedItem, abortRuns} from '../../operations/replace/abort.js'
 import {describeJournal, quoteName, readJournals, stoppedShovelsWarning} from '../../operations/replace/journal.js'
@@ -58,11 +57,10 @@ export async function abortAndReport(command: ConnectedCommand, options: AbortOp
 }
 
 async function printOutcome(
-  {client, printer}: ConnectedCommand,
+  {printer}: ConnectedCommand,
   items: readonly AbortedItem[],
   unblockedUsers: readonly string[],
 ): Promise<void> {
-  printer.printNotes(describeLastingExchanges(client))
   const lines = items.flatMap(formatItem)
   if (unblockedUsers.length > 0) lines.push(`Unblocked: ${unblockedUsers.map((name) => `user '${name}'`).join(', ')}`)
   await printer.printResult({

@@ -28,7 +28,6 @@ import {predictFailure, preflightPlan} from '../../operations/definitions/plan/r
 import {renderPlan} from '../../operations/definitions/report/output.js'
 import {listRequiredFlags, type PlanReport} from '../../operations/definitions/report/report.js'
 import {redactRisks} from '../../operations/definitions/report/risks.js'
-import {describeLastingExchanges} from '../../operations/messages/lasting_exchange.js'
 import {waitForLeaseRelease} from '../../operations/replace/lease.js'
 import {findTrustProblem} from '../../operations/replace/recovery.js'
 import {awaitPendingCounts} from '../../operations/state/counts.js'
@@ -221,7 +220,6 @@ export class PlanRunner {
       await awaitPendingCounts(connection.client, outcomes.pendingCounts, context.signal)
       redactErrors(execution, comparison.secrets)
       await this.print({...comparison, plan}, {outcomes})
-      this.#command.printer.printNotes(describeLastingExchanges(client))
       return {plan, isTokenExpiring}
     })
     context.shutdown.reraise()

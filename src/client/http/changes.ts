@@ -13,8 +13,6 @@ export class ChangeTracker {
    * among them.
    */
   readonly inFlight = new Set<HttpRequest>()
-  /** The lasting exchanges that the command has created, and not reported yet. */
-  readonly lastingExchanges: string[] = []
   /** Called once, before the first change is sent. */
   beforeFirstChange = () => {}
   #isFirstChange = true

@@ -9,7 +9,6 @@ import {mapConcurrently} from '../../lib/parallel.js'
 import {pluralize} from '../../lib/text.js'
 import type {Risk} from '../../model/risks/risk.js'
 import {keyOf} from '../../model/topology.js'
-import {describeLastingExchanges} from '../../operations/messages/lasting_exchange.js'
 import {createLinks, waitForLinks} from '../../operations/migrate/links.js'
 import {
   findShovelRisks,
@@ -139,7 +138,6 @@ export default class Start extends MigrationCommand<typeof Start> {
         `the new cluster cannot forward messages of '${stuck.link.name}' to ${old.name}: ${stuck.reason}.`,
         'unavailable',
       )
-    this.printer.printNotes(describeLastingExchanges(client))
     this.printConclusion(
       `${pluralize(queues.length, 'queue is', 'queues are')} connected. Messages published on the new cluster are forwarded to ${old.name}.`,
     )

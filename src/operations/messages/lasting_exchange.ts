@@ -3,8 +3,8 @@ import * as exchanges from '../../client/api/exchanges/index.js'
 import * as permissions from '../../client/api/permissions/index.js'
 import * as session from '../../client/api/session/index.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {ignoreError, ToolError} from '../../lib/errors.js'
-import {formatList, selectPlural} from '../../lib/text.js'
+import {ignoreError, ignoreStatus, ToolError} from '../../lib/errors.js'
+import {formatList} from '../../lib/text.js'
 import {compileBytePatterns} from '../../model/byte_pattern.js'
 import {
   createLastingChooser,
@@ -72,7 +72,7 @@ export const toLastingBinding = ({vhost, name}: ResourceRef, exchange: string): 
 })
 
 /**
- * Declares and binds a queue's lasting exchange, and returns its name. Call `describeLastingExchanges` at the end.
+ * Declares and binds a queue's lasting exchange, and returns its name.
  *
  * @throws ToolError (65) as `chooseLastingExchange` does, (77) if the user may not declare or bind it
  */
@@ -86,8 +86,22 @@ export async function declareLastingExchange(client: HttpClient, queue: Resource
     if (!exists) await exchanges.remove(client, queue.vhost, name, true).catch(ignoreError(ToolError))
     throw error
   }
-  if (!exists) client.changes.lastingExchanges.push(name)
   return name
+}
+
+/**
+ * Tests the permissions for `declareLastingExchange`, and creates no exchange. Deleting one again would be unsafe, because
+ * another move may have begun to use it.
+ *
+ * @throws ToolError as `declareLastingExchange` does
+ */
+export async function assertMayDeliver(client: HttpClient, queue: ResourceRef): Promise<void> {
+  const {name, exists} = await chooseLastingExchange(client, queue)
+  // The broker checks the permissions before it rejects the argument, or misses the exchange. If a name is not ASCII, those
+  // two errors become a 500, but a refusal does not (seen on 4.2.5).
+  const invalid = {...lastingExchangeProperties, arguments: {'alternate-exchange': false}}
+  if (!exists) await exchanges.declare(client, queue.vhost, name, invalid).catch(ignoreStatus(400, 500))
+  await bindings.create(client, toLastingBinding(queue, name)).catch(ignoreStatus(404, 500))
 }
 
 const formatNames = (names: readonly string[]) =>
@@ -95,14 +109,6 @@ const formatNames = (names: readonly string[]) =>
     names.map((name) => `'${name}'`),
     5,
   )
-
-/** Returns a note, without a full stop, on the lasting exchanges created since the last call, if any. */
-export function describeLastingExchanges(client: HttpClient): string[] {
-  const names = [...new Set(client.changes.lastingExchanges.splice(0))].sort()
-  if (names.length === 0) return []
-  const subject = `the new ${selectPlural(names, 'exchange', 'exchanges')} ${formatNames(names)}`
-  return [`keep ${subject}: consumers may publish retries to the exchange that delivered a message`]
-}
 
 /**
  * Returns a warning, without a full stop, for each user who may read a queue but not write to its lasting exchange, to

@@ -69,7 +69,6 @@ export async function createLinks(
       changedShovels.push(toShovel(link, link.active, exchange, isCurrent ? link.oldUri : uri, isGradual(link)))
   }
   if (changedShovels.length > 0) await shovels.importAll(clusters.new, changedShovels)
-  for (const queue of newQueues) clusters.new.changes.lastingExchanges.push(exchangeOf.new(queue))
 }
 
 type ExchangeLookup = (queue: ResourceRef) => string

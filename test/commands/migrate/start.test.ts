@@ -58,7 +58,7 @@ describe('migrate start', () => {
         .post('/api/definitions', (body) => sent.push(body) > 0)
         .reply(204, '', {vary: 'origin'})
     const {exitCode, stdout, stderr} = await runMigrate('start', '--no-create-user')
-    expect(stderr).toContain("keep the new exchange 'b.rmqctl':")
+    expect(stderr).not.toContain('b.rmqctl')
     expect({exitCode, last: stdout.split('\n').at(-2)}).toEqual({
       exitCode: 0,
       last: '2 queues are connected. Messages published on the new cluster are forwarded to http://blue:15672.',

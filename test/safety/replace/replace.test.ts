@@ -151,7 +151,6 @@ async function expectIntact(vhost: string, before: Awaited<ReturnType<typeof fet
 }
 
 const none = Object.fromEntries(full.map((name) => [name, 0]))
-const onlyExchangeNote = expect.stringMatching(/^(Note: keep the new exchange.*\n)?$/)
 
 describe('apply --replace', {timeout: 600_000}, () => {
   it('keeps messages, bindings, topic permissions and shovels', async () => {
@@ -163,7 +162,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
       ['apply', '--replace', '--allow-data-loss', writeFile(vhost)],
       asRmqctl,
     )
-    expect([outcome.exitCode, outcome.stderr]).toEqual([0, onlyExchangeNote])
+    expect([outcome.exitCode, outcome.stderr]).toEqual([0, ''])
     expect(await expectIntact(vhost, before)).toEqual(none)
   })
 
@@ -364,7 +363,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
       ),
     ])
     const done = await runRmqctlInNewProcess(broker, ['apply', '--replace', '--disconnect', file], asRmqctl)
-    expect([done.exitCode, done.stderr]).toEqual([0, onlyExchangeNote])
+    expect([done.exitCode, done.stderr]).toEqual([0, ''])
     const targetCount = client.confirmed.length + 100
     await expect.poll(() => client.confirmed.length, {timeout: 60_000}).toBeGreaterThan(targetCount)
     await client.stop()

@@ -9,7 +9,7 @@ import {mapConcurrently} from '../../../lib/parallel.js'
 import {pluralize} from '../../../lib/text.js'
 import {canCheckPermissions, preflight} from '../../preflight.js'
 import {newQuorumQueueDelayMs, type ResourceRef} from '../../state/counts.js'
-import {chooseLastingExchange, declareLastingExchange} from '../lasting_exchange.js'
+import {assertMayDeliver, chooseLastingExchange} from '../lasting_exchange.js'
 import {MoveInProgressError} from './errors.js'
 import {type HeaderFilter, listCombinations, toMatchArguments} from './header_filter.js'
 import type {Pacer} from './pacer.js'
@@ -20,7 +20,6 @@ import {
   countStaged,
   createStagingError,
   deleteStaging,
-  openTransferRoute,
   rollBackStaging,
   type Staging,
   type StagingQueue,
@@ -134,8 +133,7 @@ export class StagedRoute extends TemporaryRoute {
     await this.openStaged({type: 'fanout', queueCount: 1}, async () => {
       const staging = await this.addTarget(to, {isChecked: false})
       await this.bind(this.sortingExchange, staging)
-      // This proves the permissions on the destination before any message leaves the source.
-      await (await openTransferRoute(this.#client, {...staging, vhost: this.vhost}, to)).close()
+      await assertMayDeliver(this.#client, to)
     })
   }
 
@@ -214,14 +212,11 @@ export class StagedRoute extends TemporaryRoute {
     return {vhost: this.vhost, name, type}
   }
 
-  /** Checks the permissions for the lasting exchange of the source, by declaring it if they cannot be read. */
+  /** Checks the permissions for the lasting exchange of the source, by testing them if they cannot be read. */
   async #assertMessagesCanReturn(): Promise<void> {
     const {source} = this.#staging
     const {vhost} = this
-    if (!(await canCheckPermissions(this.#client, vhost))) {
-      await declareLastingExchange(this.#client, source)
-      return
-    }
+    if (!(await canCheckPermissions(this.#client, vhost))) return assertMayDeliver(this.#client, source)
     const {name} = await chooseLastingExchange(this.#client, source)
     const permissions = [
       {vhost, access: 'configure', name},

@@ -72,7 +72,7 @@ export const toQueueTarget = (
 ): TransferTarget => ({vhost, name, type: 'queue', operation})
 
 /** Opens the route on which a shovel empties the staging queue `from`. The caller must close it. */
-export const openTransferRoute = async (client: HttpClient, from: ResourceRef, to: TransferTarget) =>
+const openTransferRoute = async (client: HttpClient, from: ResourceRef, to: TransferTarget) =>
   to.type === 'queue'
     ? TemporaryRoute.toQueue(client, from, to, from.name)
     : new TemporaryRoute(client, from, to.vhost, to.name)

@@ -22,6 +22,8 @@ export async function moveToQueue(client: HttpClient, io: Io, move: QueueMove): 
   const {source, destination, total, filter} = move
   if (total === 0) return createResult(0)
   if (filter) return moveSelected(client, io, move)
+  const isFull = destination.mayReject && (await destination.fetchCapacity(move.backlog.since)) === 0
+  if (isFull) return {...createResult(total), rejected: total}
   await move.pacer?.inspect(move.backlog.sampler)
   const route = await TemporaryRoute.toQueue(client, source, destination)
   const options = {...move, route, queue: destination, checks: destination}

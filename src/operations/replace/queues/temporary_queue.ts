@@ -5,7 +5,7 @@ import {ToolError} from '../../../lib/errors.js'
 import type {Queue} from '../../../model/queue.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
 import {unknownVolume} from '../../../model/vhost_state.js'
-import {declareLastingExchange} from '../../messages/lasting_exchange.js'
+import {assertMayDeliver} from '../../messages/lasting_exchange.js'
 import {assertNoRetryDelay} from '../../messages/move/delivery_limit.js'
 import {canCheckPermissions} from '../../preflight.js'
 import {countReady, fetchDepth} from '../../state/counts.js'
@@ -62,11 +62,11 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
   )
 }
 
-/** Declares the lasting exchanges early, so that a missing permission fails before any message is moved. */
+/** A missing permission must fail before any message is moved. The plan has checked those that it can read. */
 async function proveLastingExchanges(group: QueueGroup, members: readonly QueueReplacement[]): Promise<void> {
   const {client} = group
   if (await canCheckPermissions(client, group.vhost)) return
-  await group.forEach(members, ({item}) => declareLastingExchange(client, item))
+  await group.forEach(members, ({item}) => assertMayDeliver(client, item))
 }
 
 /**

@@ -37,7 +37,7 @@ describe.each(['classic', 'quorum'])('move_messages --header from a %s queue', (
     expect(await move('b', ...pairs.flatMap((pair) => ['--header', pair]))).toMatchObject({
       exitCode: 0,
       stdout: expect.stringMatching(`\n${moved.split(',').length} messages? moved`),
-      stderr: expect.stringMatching(/^Note: keep the new exchanges 'a.rmqctl' and 'b.rmqctl': .*\n$/),
+      stderr: '',
     })
     expect([contents(), broker.leftovers]).toEqual([[kept, moved], []])
   })

@@ -49,13 +49,11 @@ describe.each(Object.entries(operations))('%s', (_, operate) => {
     ['has another type', () => broker.addExchange('jobs.rmqctl', 'direct', {auto_delete: true}), fallback],
     ['would outlast the queue', () => broker.addExchange('jobs.rmqctl', 'fanout'), fallback],
   ])(
-    'keeps an exchange that leads only to the queue, and names it only if it is new: QUEUE.rmqctl %s',
+    'keeps an exchange that leads only to the queue, without a note: QUEUE.rmqctl %s',
     async (_, arrange, exchange) => {
       arrange()
-      const isNew = !broker.exchanges.has(exchange)
       const {exitCode, stdout, stderr} = await operate()
-      expect([exitCode, stdout.includes('.rmqctl')]).toEqual([0, false])
-      expect(stderr.match(/keep the new exchange.*:/g)).toEqual(isNew ? [`keep the new exchange '${exchange}':`] : null)
+      expect([exitCode, (stdout + stderr).includes('.rmqctl')]).toEqual([0, false])
       expect(broker.queues.get('jobs')?.messages).toMatchObject([{payload: 'm1', exchange}])
       expect(listDestinations(exchange)).toEqual(['jobs'])
       expect([broker.getPayloads('spy'), broker.leftovers]).toEqual([[], []])
@@ -81,7 +79,6 @@ describe.each(Object.entries(operations))('%s', (_, operate) => {
     expect(stderr.match(/user '.*?rmqctl'/g)).toEqual([
       "user 'exact' may consume the messages, but not write to 'jobs.rmqctl'",
     ])
-    expect(stderr).not.toContain('keep the new')
     expect(broker.writes).toEqual([])
   })
 })
@@ -161,7 +158,6 @@ describe('the lasting exchange', () => {
     const options = ['--replace', '--allow-env', 'QUEUE']
     const {stdout, stderr} = await runAs('rmqctl', {QUEUE: 'tenant-4711'}, 'apply', file, ...options)
     expect(stderr).toContain(`not write to '\${env:QUEUE}.rmqctl'`)
-    expect(stderr).toContain(`new exchange '\${env:QUEUE}.rmqctl'`)
     expect(stdout + stderr).not.toContain('4711')
   })
 
@@ -189,12 +185,16 @@ bindings: [{source: jobs.rmqctl, destination: jobs}]`)
 })
 
 it.each([
-  [0, /^$/],
-  [2, /^Note: keep the new exchange 'weekly.rmqctl'.*\n$/],
-])('names the exchange of a replaced queue only if messages have returned through it: %i', async (count, notes) => {
+  [0, true],
+  [0, false],
+  [2, true],
+  [2, false],
+])('gives a replaced queue the exchange only if messages return: %i, internal user: %s', async (count, isInternal) => {
+  broker.on(/^GET \/whoami/, () => [200, {name: 'guest', tags: ['administrator'], is_internal_user: isInternal}])
   broker.addQueue('weekly', createMessages(count))
   broker.addExchange('reports', 'fanout')
   broker.bind('reports', 'weekly')
   const file = writeDefinitionsFile('queues: [{name: weekly, type: quorum}]')
-  expect((await run('apply', '--replace', file)).stderr).toMatch(notes)
+  expect(await run('apply', '--replace', file)).toMatchObject({exitCode: 0, stderr: ''})
+  expect(broker.exchanges.has('weekly.rmqctl')).toBe(count > 0)
 })

@@ -200,9 +200,8 @@ describe('with an interrupted run', () => {
       ['the new queue exists', () => interrupt(quorum), 'was already replaced', 'quorum'],
     ])('restores messages, bindings and users if %s', async (_, arrange, result, type) => {
       arrange()
-      const stderr = arrange === interruptAtStart ? '' : expect.stringMatching(/^Note: keep the new exchange .*\n$/)
       const stdout = `queue 'orders' in vhost '/' ${result}: 3 messages in 'orders'\nUnblocked: user 'web'\n`
-      expect(await abort()).toEqual({exitCode: 0, stdout, stderr})
+      expect(await abort()).toEqual({exitCode: 0, stdout, stderr: ''})
       expect([broker.queues.get('orders')?.type, broker.getPayloads('orders')]).toEqual([type, payloads])
       expect(broker.userBindings).toMatchObject([{source: 'events', destination: 'orders', routing_key: 'paid'}])
       expect([connectionLimit, broker.leftovers]).toEqual([5, []])
