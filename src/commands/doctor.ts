@@ -163,17 +163,16 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
         parts.map((part) => part.findings),
         [interruptionRules.temporaryPolicy, ...healthRules],
       )
+      const isPartial = access.some(({rule}) => rule === accessRules.unchecked.name)
       return {
         // The leftovers of an interrupted run may be the cause of the other findings, so they come first.
         findings: prependCommandFlags([...interrupted, ...findings, ...access], this.connectionArgs),
         hidden: [
           ...new Set([
             ...parts.flatMap(({hidden}) => hidden),
-            ...(access.some(({rule}) => rule === accessRules.unchecked.name)
-              ? ['virtual hosts without permissions']
-              : []),
+            ...(isPartial ? ['virtual hosts without permissions'] : []),
           ]),
-        ],
+        ].sort(),
       }
     } catch (error) {
       const detail = 'check one virtual host at a time with --vhost.'

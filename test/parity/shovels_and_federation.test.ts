@@ -158,18 +158,13 @@ describe('side by side: running shovels', () => {
     expect(asObjects((await runRmqctl(broker, args)).stdout)).toHaveLength(2)
   })
 
-  it('shovel_status reports which shovels an administrator cannot see', async () => {
+  it('shovel_status and restart_shovel need no permissions from an administrator', async () => {
     await callApi(broker, 'DELETE', `/permissions/${v}/guest`)
     try {
       const {stdout, stderr} = await runRmqctl(broker, ['-s', 'shovel_status'], asRmqctl)
-      expect(stdout).toBe('')
-      expect(stderr).toContain(
-        `Note: the list omits vhost '${vhost}': grant user 'guest' access with set_permissions.\n`,
-      )
-      expect((await runRmqctl(broker, ['restart_shovel', '-p', vhost, 'lnk queues'])).stderr).toContain(
-        'has no permissions',
-      )
+      expect([stdout, stderr]).toEqual([expect.stringContaining('lnk queues'), ''])
       if (canListShovels) expect((await runRabbitmqctl(broker, ['-s', 'shovel_status'])).stdout).toContain('lnk queues')
+      expect(await runRmqctl(broker, ['restart_shovel', '-p', vhost, 'lnk queues'])).toMatchObject({exitCode: 0})
     } finally {
       await put(`/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
     }

@@ -175,7 +175,13 @@ describe('doctor', () => {
       ['management', true, unhealthy, [connectionCheck, ...nodeChecks], visible],
       // It does not see the virtual host /, but that was not requested.
       ['management', true, undefined, [connectionCheck, ...nodeChecks], visible],
-      ['monitoring', false, undefined, ['virtual hosts without permissions', parameterCheck], connectionRules],
+      [
+        'monitoring',
+        false,
+        undefined,
+        ['virtual hosts without permissions', parameterCheck],
+        [...connectionRules, 'unchecked-vhost'],
+      ],
     ] as const) {
       const user = `doctor_${tag}`
       await callApi(broker, 'PUT', `/users/${user}`, {password: 's3cret', tags: tag})

@@ -23,18 +23,18 @@ beforeAll(async () => {
 })
 
 it.each(['queues', 'exchanges', 'bindings', 'consumers', 'policies', 'operator_policies', 'parameters'])(
-  'list_%s --all-vhosts prints the visible rows, with a note',
+  'list_%s --all-vhosts prints the visible rows, and exits with 3',
   async (noun) => {
     const {exitCode, stdout, stderr} = await run(`list_${noun}`, '--all-vhosts', '--silent')
-    expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: expect.stringMatching(/^Note: .*'hidden'.*'monitor'/)})
+    expect({exitCode, stderr}).toEqual({exitCode: 3, stderr: expect.stringMatching(/^Error: .*'hidden'.*'monitor'/)})
     expect(stdout).toMatch(noun === 'consumers' ? /^$/ : /^(visible\t.*\n)+$/)
   },
 )
 
-it('the note does not depend on the name of the first hidden virtual host', async () => {
+it('the error does not depend on the name of the first hidden virtual host', async () => {
   await send('POST', '/definitions', {vhosts: [{name: '..'}]})
   onTestFinished(async () => void (await broker.rabbitmqctl('delete_vhost', '..')))
-  expect((await run('list_exchanges', '--all-vhosts')).stderr).toMatch(/^Note: .*'hidden'/)
+  expect((await run('list_exchanges', '--all-vhosts')).stderr).toMatch(/^Error: .*'hidden'/)
 })
 
 it('list_vhost_limits --all-vhosts prints what --global does', async () => {

@@ -44,6 +44,9 @@ export function useOnCallAdministrator(): void {
     await declareQueue('q')
   })
   afterEach(async () => {
+    // On 3.13.7, a shovel outlives its virtual host.
+    for (const {name} of await send('GET', `/parameters/shovel/${segment}`))
+      await send('DELETE', `/parameters/shovel/${segment}/${name}`)
     await send('DELETE', `/vhosts/${segment}`)
     await send('DELETE', '/users/oncall')
   })

@@ -29,9 +29,9 @@ const isGrant = ({method, url = ''}: IncomingMessage) => method === 'PUT' && url
 const listParameters = async () =>
   (await send('GET', '/parameters')).filter((each: {vhost: string}) => each.vhost === vhost)
 
-async function declareFailingShovel() {
-  await send('PUT', `/parameters/shovel/${segment}/archive`, {value: toShovel('amqp://127.0.0.1:1')})
-  await expect.poll(() => send('GET', `/shovels/${segment}`), {timeout: 20_000}).toMatchObject([{state: 'terminated'}])
+async function declareShovel() {
+  await send('PUT', `/parameters/shovel/${segment}/archive`, {value: toShovel(localUri)})
+  await expect.poll(() => send('GET', `/shovels/${segment}`), {timeout: 20_000}).toMatchObject([{state: 'running'}])
 }
 
 const runDoctor = async (options?: Parameters<typeof runEverywhere>[1], ...args: string[]) => {
@@ -42,10 +42,10 @@ const runDoctor = async (options?: Parameters<typeof runEverywhere>[1], ...args:
 }
 
 describe('an administrator without an entry', () => {
-  it('sees a failing shovel, with an entry without rights in its virtual host only', async () => {
+  it('sees a shovel, with an entry without rights in its virtual host only', async () => {
     await createVhost(broker, 'plain')
     onTestFinished(() => send('DELETE', '/vhosts/plain'))
-    await declareFailingShovel()
+    await declareShovel()
     const entries: unknown[] = []
     const on = await putBehindProxy(broker, async (request, response, proxy) => {
       if (request.url?.startsWith('/api/shovels')) entries.push(...(await listEntries()))
@@ -64,6 +64,8 @@ describe('an administrator without an entry', () => {
       configure: expect.stringMatching(/^\(\?#rmqctl-temporary-\w+\)\^\$$/),
     }
     expect(entries).toEqual([entry, entry])
+    expect((await runDoctor()).findings).toEqual([])
+    await send('PUT', `/parameters/shovel/${segment}/broken`, {value: toShovel('amqp://127.0.0.1:1')})
     expect(await runDoctor()).toMatchObject({exitCode: 69, findings: [{rule: 'shovel-down'}]})
     expect((await runEverywhere(['shovel_status', '-p', 'missing'], {on})).stdout).not.toContain('archive')
     expect([entries.length, await listEntries()]).toEqual([2, []])
@@ -81,7 +83,7 @@ describe('an administrator without an entry', () => {
     ['shovel_status', 'GET', 'archive'],
     ['restart_shovel archive', 'DELETE', 'Restarting'],
   ])('takes no answer to %s for a fact if another run has removed the entry', async (command, method, expected) => {
-    await send('PUT', `/parameters/shovel/${segment}/archive`, {value: toShovel(localUri)})
+    await declareShovel()
     let count = 0
     const on = await putBehindProxy(broker, async (request, response, proxy) => {
       if (request.method === method && request.url?.startsWith('/api/shovels') && ++count <= 3)
@@ -96,10 +98,10 @@ describe('an administrator without an entry', () => {
   })
 
   it.each([
-    ['in a dry run', {RMQCTL_DRY_RUN: '1'}, 0],
-    ['if a gateway refuses the entry', {}, 1],
-  ])('is told what was not checked %s', async (_, env, attemptsPerRun) => {
-    await declareFailingShovel()
+    ['in a dry run', {RMQCTL_DRY_RUN: '1'}, false],
+    ['if a gateway refuses the entry', {}, true],
+  ])('is told what was not checked %s', async (_, env, isAttempted) => {
+    await declareShovel()
     let attemptCount = 0
     const on = await putBehindProxy(broker, (request, response, proxy) => {
       if (isGrant(request)) attemptCount++
@@ -108,9 +110,9 @@ describe('an administrator without an entry', () => {
     const stderr = expect.stringContaining(`the list omits vhost '${vhost}'`)
     expect(await runEverywhere(['shovel_status'], {on, env})).toMatchObject({exitCode: 3, stderr})
     expect(await runDoctor({on, env})).toMatchObject({exitCode: 0, findings: [{rule: 'unchecked-vhost'}]})
-    expect(await runOnCall(['get_messages', 'q'], {on, env})).toMatchObject({exitCode: attemptsPerRun ? 77 : 0})
+    expect(await runOnCall(['get_messages', 'q'], {on, env})).toMatchObject({exitCode: isAttempted ? 77 : 0})
     expect(await runDoctor({on}, '--dry-run')).toMatchObject({findings: [{rule: 'unchecked-vhost'}]})
-    expect(attemptCount).toBe(3 * attemptsPerRun)
+    expect(attemptCount > 0).toBe(isAttempted)
   })
 })
 

@@ -3,6 +3,7 @@ import {readFile} from 'node:fs/promises'
 import type {IncomingMessage} from 'node:http'
 import {setTimeout as sleep} from 'node:timers/promises'
 import {describe, expect, it, onTestFinished} from 'vitest'
+import {defineTemporary} from '../../../src/client/api/permissions/marker.js'
 import {callApi} from '../../helpers/broker/api.js'
 import {passThrough, respondWith} from '../../helpers/intercepting_proxy.js'
 import {openAmqp10} from '../../helpers/live/amqp10_client.js'
@@ -214,16 +215,32 @@ describe('parallel runs of one user', () => {
   })
 
   it('convert a queue although its entry is removed again and again', async () => {
-    await fillQueueByExchange(broker, vhost, 'q', 20)
+    // The statistics of the default exchange outlast a virtual host, and would look like publishers.
+    const [name, path] = ['unused-ä', 'unused-%C3%A4']
+    await createVhost(broker, name)
+    onTestFinished(() => send('DELETE', `/vhosts/${path}`))
+    await send('PUT', `/queues/${path}/q`, {durable: true})
+    await fillQueueByExchange(broker, name, 'q', 20)
     let writeCount = 0
     const on = await putBehindProxy(broker, async (request, response, proxy) => {
       const isWrite = request.method !== 'GET' && !request.url?.startsWith('/api/permissions/')
-      if (isWrite && ++writeCount % 4 === 0) await callApi(broker, 'DELETE', entryPath)
+      if (isWrite && ++writeCount % 4 === 0) await callApi(broker, 'DELETE', `/permissions/${path}/oncall`)
       return passThrough(request, response, proxy)
     })
-    await expectSuccess(['convert_queues'], {on})
-    expect(await send('GET', `/queues/${segment}?columns=name,type`)).toEqual([{name: 'q', type: 'quorum'}])
-    expect(await drainQueue(broker, vhost, 'q')).toEqual(toIds(20))
+    expect(await runEverywhere(['convert_queues', '-p', name], {on})).toMatchObject({exitCode: 0})
+    expect(await send('GET', `/queues/${path}?columns=name,type`)).toEqual([{name: 'q', type: 'quorum'}])
+    expect([await drainQueue(broker, name, 'q'), await listEntries()]).toEqual([toIds(20), []])
+  })
+
+  it('look and publish although another has an entry without rights', async () => {
+    for (const args of [
+      ['publish_message', '--routing-key', 'q', 'hello'],
+      ['get_messages', 'q'],
+    ]) {
+      await send('PUT', entryPath, defineTemporary('other', 'none', Date.now()))
+      await expectSuccess(args)
+    }
+    expect(await drainQueue(broker, vhost, 'q')).toEqual(['hello'])
   })
 
   it('succeed if another removes its entry while the broker reads it', async () => {
@@ -360,7 +377,7 @@ describe('an entry that a person has set', () => {
   })
 
   it.each([
-    [['get_messages', 'q'], {...personal, write: '^$', read: '^(q)$'}],
+    [['purge_queue', 'q'], {...personal, write: '^$', read: '^(q)$'}],
     [['delete_queue', 'q'], {...noRights, configure: '^other$|^(q)$'}],
     [['declare_binding', 'amq.direct', 'q'], {...personal, write: '^(q)$', read: '^(amq\\.direct)$'}],
     [['apply', '-', '--prune'], {...noRights, configure: '^other$|^(q)$'}],

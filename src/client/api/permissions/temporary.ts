@@ -36,6 +36,8 @@ export class TemporaryPermissions implements AccessProvider {
   /** The virtual hosts in which to remove an entry at the end, each with the last client that has used it. */
   readonly #used = new Map<string, HttpClient>()
   readonly #entries = new Map<string, TemporaryEntry>()
+  /** The virtual hosts in which the user has a lasting entry, or cannot get a temporary one. */
+  readonly #settled = new Set<string>()
   #removeHook: (() => void) | undefined
   #releases: Promise<unknown> = Promise.resolve()
   #isClosed = false
@@ -46,20 +48,26 @@ export class TemporaryPermissions implements AccessProvider {
 
   async send<T>(client: HttpClient, request: HttpRequest, send: () => Promise<T>): Promise<T> {
     // Afterwards the credentials may no longer work, and a renewal could overwrite what the command has set.
-    if (this.#used.size > 0 && (await mayChangeOwnAccount(client, request))) await this.#release()
-    const triedIds: string[] = []
-    for (;;) {
+    if (await mayChangeOwnAccount(client, request)) await this.#release()
+    const crashing = await listNeedsIfRefusalCrashes(client, request)
+    let ids = await this.#cure(
+      client,
+      crashing.filter(({vhost}) => !this.#settled.has(vhost)),
+    )
+    for (let repetitions = 0; ; ) {
       await this.#host.shutdown.stopIfTerminating()
       try {
         const response = await send()
         this.#recordUse(client, request)
         return response
       } catch (error) {
-        const ids = await this.#cure(client, await listRefusedNeeds(client, request, error))
-        const repetitions = triedIds.filter((each) => each === ids).length
-        if (ids === '' || repetitions === maxRepetitions) throw error
-        if (repetitions > 0) await clock.sleep(100)
-        triedIds.push(ids)
+        const triedIds = ids
+        ids = await this.#cure(client, listRefused(request, error, crashing))
+        if (ids === '') throw error
+        if (ids !== triedIds) continue
+        // A 500 counts as a refusal only if the entry has been removed meanwhile.
+        if (HttpError.is(error, 500) || ++repetitions > maxRepetitions) throw error
+        await clock.sleep(100)
       }
     }
   }
@@ -103,6 +111,7 @@ export class TemporaryPermissions implements AccessProvider {
       const access = await this.hold(client, vhost, {rights: needs.length > 0 ? 'all' : 'none'})
       if (access === 'dryRun') client.warn(`a dry run sets no temporary permissions in vhost '${vhost}'.`)
       if (typeof access === 'object') ids += access.id
+      else this.#settled.add(vhost)
     }
     return ids
   }
@@ -158,11 +167,16 @@ async function mayChangeOwnAccount(client: HttpClient, {method, path, body}: Htt
   return path.endsWith(`/${encodeURIComponent(login.username)}`) || `${body}`.includes(JSON.stringify(login.username))
 }
 
-async function listRefusedNeeds(client: HttpClient, request: HttpRequest, error: unknown): Promise<VhostNeeds[]> {
+/** A refusal of these requests becomes a 500 if it has a name with non-ASCII characters (3.13.7 to 4.3.6). */
+async function listNeedsIfRefusalCrashes(client: HttpClient, request: HttpRequest): Promise<VhostNeeds[]> {
+  if (request.method === 'GET' || !/\/(get|publish)$|^\/api\/parameters\//.test(request.path)) return []
+  const {username = ''} = (await client.login.getCredentials()) as {username?: string}
+  return listNeeds(request).filter(({vhost}) => /%[c-f]/i.test(request.path + encodeURIComponent(vhost + username)))
+}
+
+function listRefused({body = ''}: HttpRequest, error: unknown, crashing: VhostNeeds[]): VhostNeeds[] {
   const missing = MissingPermission.findInCauses(error)
   if (missing) return missing.otherCause === 'reserved-name' ? [] : [missing]
-  if (!HttpError.is(error, 500) || !/\/publish$|^\/api\/parameters\//.test(request.path)) return []
-  // These two refusals become a 500 if they name a virtual host or a user with non-ASCII characters (4.2.5, 4.3.6).
-  const {username = ''} = (await client.login.getCredentials()) as {username?: string}
-  return listNeeds(request).filter(({vhost}) => /[^ -~]/.test(vhost + username))
+  // If the 500 has another cause, such a fetch has removed its messages.
+  return HttpError.is(error, 500) && !/"ackmode": ?"\w+_false"/.test(body) ? crashing : []
 }
