@@ -87,7 +87,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     }
   }
 
-  /** Returns the number of ready messages, if known. Like rabbitmqctl, it returns 0 for a stream. */
+  /** Returns the number of ready messages, unless it is unknown or may be stale. Like rabbitmqctl, it returns 0 for a stream. */
   async #remove(client: HttpClient, name: string) {
     session.assertNoNewline(name)
     const queue = await queues.get(client, this.flags.vhost, name, ['messages_ready'])
@@ -96,7 +96,9 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     const removed = checksItself && (await removeQuorumQueue(client, {vhost: this.flags.vhost, name}, this.#conditions))
     if (removed) return removed.messages_ready
     await this.#removeNamed(client)
-    return queue.type === 'stream' ? 0 : queue.messages_ready
+    if (queue.type === 'stream') return 0
+    const isCurrent = !queues.hasStaleCounts(queue) || this.connection.settings.waitsForStatistics
+    return isCurrent ? queue.messages_ready : undefined
   }
 
   async #removeNamed(client: HttpClient) {

@@ -86,7 +86,7 @@ describe('delete_queue', () => {
     find('a.b%20%2F%C3%A4%5C').reply(200, {type: 'classic'})
     const items = [
       {name: 'A.B /Ä\\', messages_ready: 5},
-      {name: 'a.b /ä\\', messages_ready: 7},
+      {name: 'a.b /ä\\', type: 'classic', messages_ready: 7},
     ]
     listed(items, '^a\\.b\\ \\/ä\\\\$')
     remove('orders', 'a.b%20%2F%C3%A4%5C').reply(204)
@@ -97,6 +97,7 @@ describe('delete_queue', () => {
   for (const [queue, message] of [
     [{type: 'stream', messages_ready: 4}, 'Queue was successfully deleted with 0 ready messages\n'],
     [{type: 'stream'}, 'Queue was successfully deleted with 0 ready messages\n'],
+    [{type: 'quorum', messages_ready: 0}, 'Queue was successfully deleted\n'],
     [{type: 'quorum'}, 'Queue was successfully deleted\n'],
   ] as const) {
     it(`prints no count for ${JSON.stringify(queue)}`, async () => {

@@ -181,9 +181,16 @@ const queueCases: ParityCase[] = [
   {args: ['purge_queue', ...inVhost, 'none']},
   {args: ['purge_queue', ...inVhost, 'none', ...json]},
   {args: ['purge_queue', '-p', 'tpc none', 'classic full']},
-  ...['classic full', 'classic empty', 'classic busy', 'classic used', 'quorum used', 'stream full', specialName].map(
-    (name) => ({args: ['delete_queue', ...inVhost, name]}),
-  ),
+  ...['classic full', 'classic empty', 'classic busy', 'classic used', 'stream full', specialName].map((name) => ({
+    args: ['delete_queue', ...inVhost, name],
+  })),
+  {
+    args: ['delete_queue', ...inVhost, 'quorum used'],
+    differs: {
+      reason: 'the count of a quorum queue may be stale',
+      stdout: `Deleting queue 'quorum used' on vhost '${vhost}' ...\nQueue was successfully deleted\n`,
+    },
+  },
   {args: ['delete_queue', ...inVhost, 'classic full', '-q']},
   {args: ['delete_queue', ...inVhost, 'classic full', '-s']},
   {args: ['delete_queue', ...inVhost, 'classic full', ...json]},
