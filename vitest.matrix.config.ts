@@ -63,6 +63,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/model/model_properties.slow': ['3.13.7', '4.2.5', '4.3'],
   'safety/model/routing_properties.slow': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
   'safety/reads/default_intervals': ['4.2.5'],
+  'safety/reads/new_consumers': ['3.13.7', '4.2.5', '4.3'],
   'safety/reads/read_your_writes.slow': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
   'safety/reads/started_node': ['3.13.7', '4.2.5'],
   'safety/reads/vanishing_objects.slow': ['3.13.7', '4.2.5'],

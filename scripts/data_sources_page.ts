@@ -30,7 +30,22 @@ const sections: Record<ResourceName, {title: string; commands: string; notes: st
   statistics instead.`,
   },
   channels: {title: 'Channels', commands: 'list_channels', notes: ''},
-  consumers: {title: 'Consumers', commands: 'list_consumers describe_queue', notes: ''},
+  consumers: {
+    title: 'Consumers',
+    commands: 'list_consumers describe_queue',
+    notes: `A new consumer is listed within ${collectionDelay}, and in the count of its queue within ${delay}. These commands wait for it:
+
+| Command | Waits | Does not wait |
+| --- | --- | --- |
+| \`delete_queue\` and \`purge_queue\` with an upper limit, such as \`--where consumers=0\` | ${collectionDelay}, or ${delay} without the monitoring tag | If nothing matches |
+| \`check_queue\` with an upper limit | ${collectionDelay}, if it would pass with no consumer | If it fails, or the queue has a consumer |
+| \`list_consumers\`, and \`list_queues\` with \`consumers\` | For a user whose connections in the virtual host are all new, until it has a consumer or they close: at most ${collectionDelay}, and half of \`--timeout\` | With \`--watch\` |
+
+- The first two exit with 75 if \`--timeout\` is too short. For an administrator, they do not wait if the virtual host has no
+  connection, and is not the source of a shovel or federation link.
+- A list can miss a new consumer whose user has an older connection. It also can on RabbitMQ 4.3, unless an administrator can list the
+  tracked [connections](#connections).`,
+  },
   streamClients: {
     title: 'Stream clients',
     commands: 'list_stream_connections list_stream_consumers list_stream_publishers',

@@ -1,12 +1,17 @@
 import * as Args from '@oclif/core/args'
 import {CheckCommand} from '../cli/base/check.js'
 import {repeatable, timeout, vhost} from '../cli/parser/flags.js'
-import {parseSelection, type Selection} from '../cli/views/conditions.js'
+import {type Condition, limitsConsumers, parseSelection, type Selection} from '../cli/views/conditions.js'
 import {queueColumns} from '../cli/views/queues.js'
+import * as consumers from '../client/api/consumers.js'
+import {awaitAllConsumers} from '../client/api/new_consumers.js'
 import type {Queue} from '../client/api/queues/index.js'
 import * as queues from '../client/api/queues/index.js'
 import {listUnavailable} from '../client/api/queues/unavailable.js'
 import {withZeroRates} from '../client/api/statistics.js'
+import {ignoreNotFound} from '../client/broker_errors.js'
+import {collectionDelayMs} from '../client/data_sources.js'
+import {clock} from '../lib/clock.js'
 import {isNumber} from '../lib/erlang/term.js'
 import {countsFromStatistics} from '../model/queue.js'
 import {countOf, describeOutage, isAvailable, totalFields, withOutageState} from '../model/queue_counts.js'
@@ -41,7 +46,8 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     '<%= config.bin %> <%= command.id %> -p orders invoices state=running --max messages=1000',
     '<%= config.bin %> <%= command.id %> jobs --warn-max messages=9 --max messages=99 -o nagios',
   ]
-  static override limitation = 'counts can be a few seconds old; with await, they must hold for six seconds'
+  static override limitation =
+    'counts can be a few seconds old; with await, they must hold for six seconds; it waits 5.5 seconds before it passes on zero consumers'
   static override ignoresDryRun = true
   static override guides = ['queues']
   static override access = 'the management tag and access to the virtual host'
@@ -77,6 +83,13 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   }
 
   protected override async probe(): Promise<CheckResult> {
+    const dueAt = clock.now() + collectionDelayMs
+    const {reliesOnNoConsumers, ...result} = await this.#check()
+    if (!reliesOnNoConsumers || this.scope.isRepeated) return result
+    return (await awaitAllConsumers(this.client, this.flags.vhost, dueAt)) ? this.#check() : result
+  }
+
+  async #check(): Promise<CheckResult & {reliesOnNoConsumers?: boolean}> {
     const {client} = this
     const critical = this.#critical
     const warning = this.#warning
@@ -91,7 +104,7 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     if (!found) return fail(`there is no queue ${subject}.`)
     if (outage && isAvailable(outage))
       return {...fail(`queue ${subject} may be the one that is unresponsive.`), status: 'UNKNOWN'}
-    const queue = outage ? withOutageState(outage) : found
+    const queue = outage ? withOutageState(outage) : await this.#withListedConsumers(found, fields)
     const metrics = async () => {
       const totals = outage ? undefined : await queues.find(client, vhost, name, totalFields)
       return toQueueMetrics(queue, totals, warning, critical)
@@ -99,11 +112,24 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     if (outage && !critical.requiredFields.includes('state')) return {...fail(`${describeOutage(outage)}.`), metrics}
     const [violations, warnings] = [critical, warning].map((limits) => limits.listViolations(queue).join('; '))
     if (violations) return {...fail(`queue ${subject}: ${violations}.`), metrics}
-    if (!warnings) return {status: 'OK', summary: `Queue ${subject} is as expected.`, metrics}
+    const reliesOnNoConsumers = reliesOnZero(queue, [...critical.conditions, ...warning.conditions])
+    if (!warnings) return {status: 'OK', summary: `Queue ${subject} is as expected.`, metrics, reliesOnNoConsumers}
     const summary = `queue ${subject}: ${warnings}.`
     const text = `Warning: ${summary}`
-    return {status: 'WARNING', summary, metrics, text, object: {result: 'ok', message: text}}
+    return {status: 'WARNING', summary, metrics, text, object: {result: 'ok', message: text}, reliesOnNoConsumers}
   }
+
+  async #withListedConsumers(queue: Queue, fields: string[]): Promise<Queue> {
+    if (!fields.includes('consumers')) return queue
+    const listed = await ignoreNotFound(consumers.listOfQueue(this.client, {vhost: this.flags.vhost, name: queue.name}))
+    return consumers.withListedCount(queue, listed?.length)
+  }
+}
+
+/** Whether a queue without consumers meets all conditions on them, but might not with consumers that are not listed yet. */
+function reliesOnZero(queue: Queue, conditions: Condition[]): boolean {
+  const acceptsZero = ({column, findViolation}: Condition) => column !== 'consumers' || findViolation(0) === undefined
+  return countOf(queue, 'consumers') === 0 && conditions.some(limitsConsumers) && conditions.every(acceptsZero)
 }
 
 function parseLimits(min: string[] = [], max: string[] = [], conditions: string[] = []): Selection {

@@ -2,11 +2,14 @@ import * as Flags from '@oclif/core/flags'
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {queueColumns} from '../cli/views/queues.js'
+import {fetchListedCounts} from '../client/api/consumers.js'
+import {awaitNewWorkers} from '../client/api/new_workers.js'
 import * as queues from '../client/api/queues/index.js'
 import {withZeroRates} from '../client/api/statistics.js'
 import {nodeSupports} from '../client/api/versions.js'
 import {groupBy} from '../lib/collections.js'
 import {type Row, TermMap} from '../lib/erlang/term.js'
+import {prefetch} from '../lib/parallel.js'
 import {describeUnknownCounts, isAvailable, mqttQos0Type} from '../model/queue_counts.js'
 
 export default class ListQueues extends ListCommand<typeof ListQueues, queues.Queue> {
@@ -57,7 +60,12 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
     return super.chooseColumns(requested)
   }
 
+  protected override async awaitNewItems(fields: string[], vhost: string | undefined) {
+    if (fields.includes('consumers')) await awaitNewWorkers(this.client, vhost)
+  }
+
   protected override async items(requiredFields: string[], vhost: string | undefined) {
+    const listedCounts = requiredFields.includes('consumers') && prefetch(fetchListedCounts(this.client, vhost))
     const listed = await this.#listFiltered(vhost === undefined ? [...requiredFields, 'vhost'] : requiredFields, vhost)
     const hasCounts = requiredFields.some((field) => /^(message|consumer|memory)/.test(field))
     for (const [name, group] of groupBy(listed, (queue) => vhost ?? queue.vhost)) {
@@ -65,7 +73,8 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
       if (warning && hasCounts && !requiredFields.includes('state')) this.warn(warning)
     }
     const withRates = await withZeroRates(this.client, listed, requiredFields, 'consumers')
-    return queues.withLeaders(this.client, withRates, requiredFields)
+    const counted = listedCounts ? withRates.map(await listedCounts) : withRates
+    return queues.withLeaders(this.client, counted, requiredFields)
   }
 
   /** rabbitmqctl leaves the counts of an unavailable queue empty. A terminal shows the queue's state instead. */

@@ -86,7 +86,9 @@ export default class Report extends StatusCommand<typeof Report> {
 
   async #createCommand(context: Context, {id, columns = []}: ReportPart, argv: readonly string[]) {
     const invocation = await parseNested(context, this.config, id, [...argv, ...columns])
-    return createCommand({invocation, context, parent: this.connection})
+    const command = createCommand({invocation, context, parent: this.connection})
+    if (command instanceof ListCommand) command.isReportPart = true
+    return command
   }
 
   /** Runs one command of the report. A failure is reported, and the report continues. */
@@ -97,7 +99,6 @@ export default class Report extends StatusCommand<typeof Report> {
     io.print('\n')
     try {
       const command = await this.#createCommand(context, part, argv)
-      if (command instanceof ListCommand) command.isReportPart = true
       if (command instanceof ListCommand && part.itemsByVhost) command.collected = part.itemsByVhost.get(vhost) ?? []
       await command.start()
     } catch (error) {

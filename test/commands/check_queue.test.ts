@@ -10,7 +10,13 @@ function queue(
   items: {name: string; [field: string]: unknown}[],
   {vhost = 'orders', name = 'q', segment = name}: Record<string, string> = {},
 ) {
-  const withStatistics = items.map((item) => ({vhost: 'orders', type: 'classic', consumers: 0, ...item}))
+  const withStatistics = items.map((item) => ({
+    vhost: 'orders',
+    type: 'classic',
+    consumers: 0,
+    consumer_details: [],
+    ...item,
+  }))
   const found = withStatistics.find((item) => item.name === name)
   const api = management().persist()
   api.get(`/api/queues/${vhost}`).query(true).optionally().reply(200, {items: withStatistics})

@@ -9,7 +9,10 @@ import {
   notFound,
   specialChars,
 } from '../helpers/management.js'
+import {useSettledStatistics} from '../helpers/network.js'
 import {run} from '../helpers/run.js'
+
+useSettledStatistics()
 
 const keys = 'queue.name,consumer_tag,channel_details.name'
 const get = (columns = `${keys},channel_details.node,ack_required,prefetch_count,active,arguments`, vhost = 'orders') =>
@@ -139,10 +142,16 @@ describe('list_consumers', () => {
   it('exits with 77 when the user cannot see the vhost', async () => {
     get(keys).reply(404, notFound)
     mockWhoami(['management'])
+    management().get('/api/connections/username/guest').query(true).reply(200, [])
     expect(await run(...argv, 'queue_name')).toEqual({exitCode: 77, stdout: banner, stderr: hiddenVhostError})
   })
 
   it("lists the consumers in the vhost '..', which cannot be sent in a path", async () => {
+    management()
+      .get('/api/vhosts')
+      .query(true)
+      .reply(200, [{name: '..'}])
+    management().get('/api/permissions').reply(200, [])
     management()
       .get('/api/consumers')
       .query({columns: `${keys},queue.vhost`})

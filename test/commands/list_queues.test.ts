@@ -16,7 +16,7 @@ import {
   specialChars,
   statisticsProbe,
 } from '../helpers/management.js'
-import {omittedQueues} from '../helpers/network.js'
+import {omittedQueues, useSettledStatistics} from '../helpers/network.js'
 import {mockQueueSources} from '../helpers/queue_sources.js'
 import {run} from '../helpers/run.js'
 
@@ -36,6 +36,7 @@ const getTotals = (columns = 'name,messages', vhost = 'orders') =>
 const banner = 'Timeout: 60.0 seconds ...\nListing queues for vhost orders ...\n'
 const argv = ['list_queues', '-p', 'orders']
 
+useSettledStatistics()
 beforeEach(() => void useFakeClock())
 
 describe('list_queues', () => {

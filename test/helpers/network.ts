@@ -100,6 +100,7 @@ const healthyBroker: [path: string | RegExp, query: Record<string, string>, body
 const settledBroker: typeof healthyBroker = [
   ['/connections', {disable_stats: 'true', columns: 'name,vhost,user,node'}, []],
   [/\/vhosts\/[^/]+\/permissions$/, {}, []],
+  [/\/consumers\/[^/]+$/, {columns: 'queue.name'}, []],
   ['/users', {columns: 'name', page: '1', page_size: '25'}, {items: []}],
   ['/config/effective', {}, {error: 'not_authorised', reason: 'Not administrator user'}, 401],
 ]

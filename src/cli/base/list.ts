@@ -195,6 +195,8 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     const fields = query.getRequiredFields(names)
     // Load the formatter while the request is in flight.
     setImmediate(() => loadFormatter(printer.formatterName))
+    const isOneOff = this.flags.watch === undefined && !this.isReportPart
+    if (isOneOff) await this.awaitNewItems?.(fields, query.isAllVhosts ? undefined : this.flags.vhost)
     const {unprinted, isContinued} = await this.#fetchAndPrintEarly(names, fields)
     if (this.collect) return this.collect(unprinted)
     const items = query.sortAndLimit(unprinted)
@@ -248,6 +250,9 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
    *   virtual hosts, from cluster-wide requests, and each has a `vhost` field.
    */
   protected abstract items(fields: string[], vhost: string | undefined): Promise<R[]>
+
+  /** Waits until `items` would include what has just been created. It is called once, and not for --watch or `report`. */
+  protected awaitNewItems?(fields: string[], vhost: string | undefined): Promise<void>
 
   async *#fetchBatches(fields: string[]): AsyncGenerator<R[]> {
     const list = (vhost: string | undefined) => this.items(fields, vhost)

@@ -22,6 +22,8 @@ export interface Scope {
   inherited?: {flags: ConnectionFlags; args: string[]}
   /** A connection that the caller has prepared, so that the command does not resolve the settings itself. */
   connection?: Connection
+  /** Set by `await`, which repeats a check until it has passed for its `stableSeconds`. */
+  isRepeated?: boolean
 }
 
 /** The `Scope` of each command, keyed by the identity of its argv array, because oclif gives a command only argv and `Config`. */

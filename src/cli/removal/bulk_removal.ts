@@ -48,13 +48,12 @@ export class BulkRemoval<R> {
 
   /** Prints the selected objects. @throws ToolError (2) if removing them would need a flag besides --yes */
   async list(): Promise<void> {
-    const snapshot = await this.#takeSnapshot(this.#options.defaultColumns)
+    const snapshot = await this.#select()
     await this.#printMatches(snapshot)
     const {client, targets} = this.#options
     const items = [...snapshot.selected.values()]
     const loss = items.length > 0 && (await targets.describeLoss?.(items))
     if (loss) client.warn(loss)
-    await targets.inspect?.(items)
     const blocker = targets.findBlocker?.(items)
     if (blocker !== undefined) throw ToolError.bare(blocker, 'differs')
   }
@@ -66,9 +65,8 @@ export class BulkRemoval<R> {
    */
   async remove(isAllowed: boolean): Promise<void> {
     const {client, targets, wording} = this.#options
-    const snapshot = await this.#takeSnapshot(this.#options.defaultColumns)
+    const snapshot = await this.#select()
     const items = [...snapshot.selected.values()]
-    await targets.inspect?.(items)
     const blocker = items.length > 0 ? targets.findBlocker?.(items) : undefined
     if (items.length === 0 || !isAllowed || blocker !== undefined) {
       await this.#printMatches(snapshot)
@@ -83,6 +81,17 @@ export class BulkRemoval<R> {
     await this.#printOutcomes(outcomes, snapshot.protectedCount)
     const failed = outcomes.filter(({error}) => error)
     if (failed.length > 0) throw createFailureError(failed, outcomes.length, wording)
+  }
+
+  /** An object that matches only after the wait is left out, because the statistics may not cover it yet. */
+  async #select(): Promise<SelectionSnapshot<R>> {
+    const {defaultColumns, targets} = this.#options
+    const initial = await this.#takeSnapshot(defaultColumns)
+    const items = [...initial.selected.values()]
+    await targets.inspect?.(items)
+    if (!(await targets.awaitStatistics?.(items))) return initial
+    const latest = await this.#takeSnapshot(defaultColumns)
+    return {...latest, selected: new Map([...latest.selected].filter(([name]) => initial.selected.has(name)))}
   }
 
   async #describeRefusal(items: readonly R[], blocker: string | undefined, isAllowed: boolean) {

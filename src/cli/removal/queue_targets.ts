@@ -1,9 +1,11 @@
 import * as consumers from '../../client/api/consumers.js'
+import {awaitAllConsumers} from '../../client/api/new_consumers.js'
 import * as queues from '../../client/api/queues/index.js'
 import * as session from '../../client/api/session/index.js'
 import {QueueNotFound} from '../../client/broker_errors.js'
-import {collectionDelayMs} from '../../client/data_sources.js'
+import {collectionDelayMs, statisticsDelayMs} from '../../client/data_sources.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {clock} from '../../lib/clock.js'
 import {ignoreError, ToolError} from '../../lib/errors.js'
 import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import {formatList, selectPlural} from '../../lib/text.js'
@@ -19,7 +21,7 @@ import {
 import type {ResourceRef} from '../../operations/state/counts.js'
 import {awaitExactCounts, type IdlePeriod, observeQueues, writeIfIdle} from '../../operations/state/idle_queues.js'
 import type {Io} from '../../output/io.js'
-import type {Condition, Selection} from '../views/conditions.js'
+import {type Condition, limitsConsumers, type Selection} from '../views/conditions.js'
 import {RemovalSkipped, type RemovalTargets} from './revalidate_removal.js'
 
 type Queue = queues.Queue
@@ -107,6 +109,7 @@ export function createQueueTargets(
   const needsProof = (queue: Queue) => !isLossAllowed && columns.length > 0 && queues.hasStaleCounts(queue)
   const isProvable = (queue: Queue) => queue.type === 'quorum' && !queue[countsFromStatistics]
   const periods = new Map<string, IdlePeriod>()
+  const startedAt = clock.now()
   return {
     list: createLister(client, vhost, selection),
     listNamed: (fields, names) => consumers.listNamedQueuesWithCounts(client, vhost, ['exclusive', ...fields], names),
@@ -122,6 +125,12 @@ export function createQueueTargets(
       describeStaleCounts(
         items.filter((queue) => needsProof(queue) && !(isProvable(queue) && periods.has(queue.name))),
       ),
+    async awaitStatistics(items) {
+      if (items.length === 0 || !selection?.conditions.some(limitsConsumers)) return false
+      // Other users get each queue's own count of consumers, which lags further.
+      const delayMs = session.canMonitor(await session.whoami(client)) ? collectionDelayMs : statisticsDelayMs
+      return awaitAllConsumers(client, vhost, startedAt + delayMs)
+    },
     async settle() {
       if (periods.size > 0) await awaitColumns(client, [...periods.values()], columns)
       return periods.size > 0

@@ -30,6 +30,8 @@ export interface RemovalTargets<R> {
   describeLoss?(items: readonly R[]): string | undefined | Promise<string | undefined>
   /** Fetches further state of the selected objects, such as their Raft state, before `findBlocker` is called. */
   inspect?(items: readonly R[]): Promise<void>
+  /** Waits for the statistics that may disqualify a selected object. Returns whether the objects must be listed again. */
+  awaitStatistics?(items: readonly R[]): Promise<boolean>
   /** Waits until the counts of the inspected objects are current. Returns whether they must be listed again. */
   settle?(): Promise<boolean>
   /** Returns a sentence that says why removing these objects needs a further flag, such as --allow-data-loss. */

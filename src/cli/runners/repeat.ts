@@ -61,7 +61,7 @@ async function attempt({invocation, context, parent}: Scope & {parent: Connectio
   const options = new Map([...invocation.options, ['timeout', [`${remainingSeconds}`]]])
   const capture = new Capture(context)
   const scope = {invocation: {...invocation, options}, context: capture.context, connection: parent.share(options)}
-  const command = createCommand(scope)
+  const command = createCommand({...scope, isRepeated: true})
   const startedAt = clock.now()
   try {
     await command.start()

@@ -145,6 +145,11 @@ function parseDateMs(text: string): number | undefined {
 export const requiresZero = ({findViolation}: Condition): boolean =>
   findViolation(0) === undefined && findViolation(1) !== undefined
 
+/** Whether a condition may stop holding when consumers are added, as `consumers=0` and `consumers<=2` may. */
+export const limitsConsumers = (condition: Condition): boolean =>
+  condition.column === 'consumers' &&
+  (requiresZero(condition) || condition.findViolation(Number.MAX_SAFE_INTEGER) !== undefined)
+
 /** The filter that `--match` and `--where` apply to a table. */
 export class Selection {
   readonly #columns: Columns<never>

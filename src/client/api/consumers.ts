@@ -1,7 +1,7 @@
 import {countBy} from '../../lib/collections.js'
 import type {JsonObject} from '../../lib/json.js'
 import type {Queue} from '../../model/queue.js'
-import {countConsumers, isAvailable} from '../../model/queue_counts.js'
+import {countConsumers, countOf, isAvailable, isKnownToReach} from '../../model/queue_counts.js'
 import type {HttpClient} from '../http/client.js'
 import {path} from '../http/path.js'
 import * as queues from './queues/index.js'
@@ -37,11 +37,12 @@ export async function list(client: HttpClient, vhost: string | undefined, fields
   // An empty list can also mean that the user has no access: up to 4.0 for all but administrators, later for monitoring
   // users.
   if (consumers.length === 0 && session.isAdministrator(await session.whoami(client))) return []
-  const keyOf = (queue: Consumer['queue']) => `${vhost ?? queue.vhost}\0${queue.name}`
   const listed = await queues.list(client, vhost, vhost === undefined ? ['vhost', 'name', 'type'] : ['name', 'type'])
-  const queueKeys = new Set(listed.filter(({type}) => type !== 'stream').map(keyOf))
-  return consumers.filter(({queue}) => queueKeys.has(keyOf(queue)))
+  const queueKeys = new Set(listed.filter(({type}) => type !== 'stream').map((queue) => toKey(queue, vhost)))
+  return consumers.filter(({queue}) => queueKeys.has(toKey(queue, vhost)))
 }
+
+const toKey = (queue: Consumer['queue'], vhost: string | undefined): string => `${vhost ?? queue.vhost}\0${queue.name}`
 
 const consumerShape = {queue: 'object', channel_details: 'object'} as const
 
@@ -71,11 +72,11 @@ export async function listOfQueue(
   return queue.consumer_details
 }
 
-/** Lists each consumer's queue and connection name, including consumers of streams: `GET /api/consumers[/{vhost}]`. */
+/** Lists each consumer's queue, connection and user, including consumers of streams: `GET /api/consumers[/{vhost}]`. */
 export const listAll = (client: HttpClient, vhost?: string) =>
   client.list<Pick<Consumer, 'channel_details'> & {queue: {name: string; vhost: string}}>(
     toListPath('consumers', vhost),
-    {columns: 'queue.vhost,queue.name,channel_details.connection_name'},
+    {columns: 'queue.vhost,queue.name,channel_details.connection_name,channel_details.user'},
     consumerShape,
   )
 
@@ -85,6 +86,22 @@ export const listAll = (client: HttpClient, vhost?: string) =>
  */
 export async function countByQueue(client: HttpClient, vhost: string): Promise<Map<string, number>> {
   return countBy(await listWithStreams(client, vhost, ['queue.name']), ({queue}) => queue.name)
+}
+
+/**
+ * Raises a queue's own count of consumers, which lags by up to ten seconds, to the number that the API lists for it.
+ * That lags by five, but may be lower: it comes from another timer, and some users see only their own consumers.
+ */
+export const withListedCount = (queue: Queue, listedCount: number | undefined): Queue =>
+  listedCount && !isKnownToReach(countOf(queue, 'consumers'), listedCount) ? {...queue, consumers: listedCount} : queue
+
+/** Reads `GET /api/consumers[/{vhost}]`, and returns a function that applies `withListedCount` to a queue. */
+export async function fetchListedCounts(
+  client: HttpClient,
+  vhost: string | undefined,
+): Promise<(queue: Queue) => Queue> {
+  const counts = countBy(await listWithStreams(client, vhost, ['queue.name']), ({queue}) => toKey(queue, vhost))
+  return (queue) => withListedCount(queue, counts.get(toKey(queue, vhost)))
 }
 
 /**

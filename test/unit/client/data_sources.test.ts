@@ -54,7 +54,7 @@ describe('wait_for_statistics', () => {
     ['classic', 'messages', [], ['totals']],
     ['quorum', 'policy', [], ['metadata']],
     ['quorum', 'messages', [10_500], ['totals', 'totals']],
-    ['classic', 'messages,consumers', [10_500], ['statistics', 'totals', 'totals']],
+    ['classic', 'messages,consumers', [10_500], ['statistics', 'totals']],
   ])('for a %s queue with the columns %s waits %j ms', async (type, columns, expectedSleeps, expectedSources) => {
     const sleeps = useFakeClock()
     const sources = mockQueueSources([{...queue, type}], [queue])

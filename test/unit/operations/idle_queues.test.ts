@@ -138,7 +138,7 @@ it.each([
 it('without the monitoring tag, a selection by consumers also waits for the statistics', async () => {
   broker.on(/^GET \/whoami/, () => [200, {name: 'guest', tags: ['management']}])
   await run('delete_queue', '--where', 'consumers=0', '--yes')
-  expect([broker.queues.size, sleepsMs]).toEqual([0, [11_000]])
+  expect([broker.queues.size, sleepsMs]).toEqual([0, [10_500, 500]])
 })
 
 describe('a plan', () => {
