@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {RemovalCommand} from '../cli/base/removal.js'
-import {bulkFlags, extensionFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
+import {bulkFlags, bulkVhostsFlag, extensionFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
 import {createQueueTargets, removeQuorumQueue, suggestQueue} from '../cli/removal/queue_targets.js'
 import {RemovalSkipped} from '../cli/removal/revalidate_removal.js'
 import {requiresZero} from '../cli/views/conditions.js'
@@ -47,6 +47,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     ...timeout,
     ...ifExistsFlag,
     ...bulkFlags,
+    ...bulkVhostsFlag,
     ...extensionFlags({
       'allow-data-loss': Flags.boolean({
         summary: 'Delete even if a condition cannot be verified because a count is unknown or stale',
@@ -134,21 +135,19 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   }
 
   protected get targets() {
-    return createQueueTargets(this.client, this.flags, this.selection, (queue, client) =>
-      this.#removeSelected(queue, client),
-    )
+    return createQueueTargets(this, this.flags, this.selection, (queue, client) => this.#removeSelected(queue, client))
   }
 
   /** Only classic queues support `if-empty` and `if-unused`. */
-  async #removeSelected({name, type}: queues.Queue, client: HttpClient) {
+  async #removeSelected({vhost, name, type}: queues.Queue, client: HttpClient) {
     const conditions: queues.DeleteCondition[] = []
     if (this.#selectsZeroIn('messages', 'messages_ready')) conditions.push('if-empty')
     if (this.#selectsZeroIn('consumers')) conditions.push('if-unused')
     try {
-      await queues.remove(client, this.flags.vhost, name, type === 'classic' ? conditions : [])
+      await queues.remove(client, vhost, name, type === 'classic' ? conditions : [])
     } catch (error) {
       // 3.10.8 responds with 404 for a queue whose node is down, and keeps it.
-      if (error instanceof QueueNotFound) throw await queues.explainNotFound(this.client, this.flags.vhost, name)
+      if (error instanceof QueueNotFound) throw await queues.explainNotFound(this.client, vhost, name)
       if (error instanceof DeleteConditionFailed) throw new RemovalSkipped(conditionTexts[error.condition].skipped)
       throw error
     }

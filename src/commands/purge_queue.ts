@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {RemovalCommand} from '../cli/base/removal.js'
-import {bulkFlags, extensionFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
+import {bulkFlags, bulkVhostsFlag, extensionFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
 import {createQueueTargets, suggestQueue} from '../cli/removal/queue_targets.js'
 import {queueColumns} from '../cli/views/queues.js'
 import * as queues from '../client/api/queues/index.js'
@@ -23,6 +23,7 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
     ...timeout,
     ...ifExistsFlag,
     ...bulkFlags,
+    ...bulkVhostsFlag,
     ...extensionFlags({
       'allow-data-loss': Flags.boolean({
         summary: 'With --where: accept counts that may be stale, such as those of a busy quorum queue',
@@ -39,12 +40,12 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
 
   protected get targets() {
     const {flags, selection} = this
-    return createQueueTargets(this.client, flags, selection, async (queue, client) => {
-      const {name, type} = queue
+    return createQueueTargets(this, flags, selection, async (queue, client) => {
+      const {vhost, name, type} = queue
       // The broker would not respond until a killed node is back (4.0.5, 4.2.5).
-      if (!isAvailable(queue)) throw new QueueUnavailable({...queue, vhost: flags.vhost})
+      if (!isAvailable(queue)) throw new QueueUnavailable(queue)
       if (type === 'stream') throw new ToolError('a stream cannot be purged', 'unavailable')
-      await queues.purge(client, flags.vhost, name)
+      await queues.purge(client, vhost, name)
     })
   }
 

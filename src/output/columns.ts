@@ -150,3 +150,6 @@ export const pidColumn = <R>(
     if (nodes === undefined) return null
     return Array.isArray(nodes) ? nodes.map((node) => `<${node}>`) : `<${nodes}>`
   })
+
+/** The column that --all-vhosts adds. Each item must have the field, so it is not requested. */
+export const vhostColumn = column([], ({vhost}: {vhost: string}) => vhost)

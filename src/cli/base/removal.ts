@@ -1,7 +1,8 @@
 import type {Command} from '@oclif/core/command'
 import type {InferredFlags} from '@oclif/core/interfaces'
 import type {Term} from '../../lib/erlang/term.js'
-import type {Columns} from '../../output/columns.js'
+import {UsageError} from '../../lib/errors.js'
+import {type Columns, vhostColumn} from '../../output/columns.js'
 import type {Effect} from '../parser/command_class.js'
 import type {bulkFlags} from '../parser/flags.js'
 import type {RemovalWording} from '../removal/bulk_removal.js'
@@ -28,7 +29,7 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
   static defaultColumns = ['name']
   static wording: RemovalWording
 
-  declare protected flags: ApiFlags<T> & InferredFlags<typeof bulkFlags>
+  declare protected flags: ApiFlags<T> & InferredFlags<typeof bulkFlags> & {'all-vhosts'?: boolean}
   /** The conditions of --match and --where; `undefined` if the command line names one object. */
   protected selection: Selection | undefined
 
@@ -43,13 +44,22 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
 
   override async init(): Promise<void> {
     await super.init()
-    const {match, where} = this.flags
-    if (match === undefined && where === undefined) return
+    const {match, where, 'all-vhosts': isAllVhosts} = this.flags
+    if (isAllVhosts && this.explicitVhost !== undefined)
+      throw new UsageError('--vhost and --all-vhosts are mutually exclusive')
+    if (match === undefined && where === undefined) {
+      if (isAllVhosts) throw new UsageError('--all-vhosts does not accept a name: use --match or --where')
+      return
+    }
     const {columns, defaultColumns, flags} = this.statics
     const isNarrowed = this.explicitVhost !== undefined && columns.vhost && !flags?.vhost
     const vhostConditions = isNarrowed ? [`vhost=${this.explicitVhost}`] : []
     const conditions = [...(where ?? []), ...this.impliedConditions(), ...vhostConditions]
-    this.selection = parseSelection({match, where: conditions}, columns, defaultColumns[0] ?? 'name')
+    this.selection = parseSelection({match, where: conditions}, this.#columns, defaultColumns[0] ?? 'name')
+  }
+
+  get #columns(): Columns<never> {
+    return this.flags['all-vhosts'] ? {vhost: vhostColumn, ...this.statics.columns} : this.statics.columns
   }
 
   /** Returns the extra --where conditions that the command's other flags stand for, such as `messages=0` for --if-empty. */
@@ -58,7 +68,8 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
   }
 
   protected override announce(banner: string) {
-    const where = this.statics.flags?.vhost ? ` in vhost ${this.flags.vhost}` : ''
+    const scope = this.flags['all-vhosts'] ? 'all virtual hosts' : `vhost ${this.flags.vhost}`
+    const where = this.statics.flags?.vhost ? ` in ${scope}` : ''
     super.announce(this.selection ? `Looking for ${this.statics.wording.many}${where} ...` : banner)
   }
 
@@ -68,10 +79,11 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
       client,
       targets,
       selection,
-      columns: statics.columns,
+      columns: this.#columns,
       defaultColumns: statics.defaultColumns,
       wording: statics.wording,
-      vhost: statics.flags?.vhost ? flags.vhost : undefined,
+      vhost: statics.flags?.vhost && !flags['all-vhosts'] ? flags.vhost : undefined,
+      isAllVhosts: flags['all-vhosts'] === true,
       printer: this.printer,
     })
   }

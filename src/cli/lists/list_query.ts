@@ -3,7 +3,7 @@ import {compareBytes, selectByteComparator} from '../../lib/byte_order.js'
 import {isNumber, type Term} from '../../lib/erlang/term.js'
 import {UsageError} from '../../lib/errors.js'
 import {formatCell} from '../../output/cell.js'
-import {type Columns, column, getNestedField, parseColumnNames, readCell} from '../../output/columns.js'
+import {type Columns, column, getNestedField, parseColumnNames, readCell, vhostColumn} from '../../output/columns.js'
 import type {listFlags} from '../parser/flags.js'
 import {parseSelection, type Selection} from '../views/conditions.js'
 
@@ -45,7 +45,7 @@ export class ListQuery {
     this.vhostFilter = !isPerVhost && definition.columns.vhost ? vhost : undefined
     this.columns = {
       ...(spansProfiles && {profile: column([], ({profile}: {profile: string}) => profile)}),
-      ...(this.isAllVhosts && {vhost: column([], ({vhost}: {vhost: string}) => vhost)}),
+      ...(this.isAllVhosts && {vhost: vhostColumn}),
       ...definition.columns,
     }
     if (match !== undefined || where !== undefined)
@@ -63,8 +63,8 @@ export class ListQuery {
   /** Returns the API fields that are needed to print the columns `names`, and to filter and sort the list. */
   getRequiredFields(names: readonly string[]): string[] {
     const {columns, selection} = this
-    const vhostColumn = this.vhostFilter === undefined ? undefined : columns.vhost
-    const read = [vhostColumn, selection, ...[this.#flags.sort ?? '', ...names].map((name) => columns[name])]
+    const filterColumn = this.vhostFilter === undefined ? undefined : columns.vhost
+    const read = [filterColumn, selection, ...[this.#flags.sort ?? '', ...names].map((name) => columns[name])]
     return [...new Set([this.#definition.key, ...read.map((each) => each?.requiredFields ?? [])].flat())]
   }
 

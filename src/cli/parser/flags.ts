@@ -192,6 +192,11 @@ const selectionFlags = {
 /** The flags with which a `RemovalCommand` selects several objects and confirms their removal. */
 export const bulkFlags = extensionFlags({...selectionFlags, ...yesFlag})
 
+/** Extends the `bulkFlags` of a command that has --vhost. */
+export const bulkVhostsFlag = extensionFlags({
+  'all-vhosts': Flags.boolean({summary: 'With --match or --where: select in all virtual hosts'}),
+})
+
 /** The flags that filter, sort and refresh a list. A `ListCommand` has them unless it overrides `baseFlags`. */
 export const listFlags = inHelpGroup('LIST', {
   ...selectionFlags,

@@ -5,6 +5,7 @@ import {clock} from '../../lib/clock.js'
 import {type Row, TermMap} from '../../lib/erlang/term.js'
 import {InvalidName, ignoreError, ToolError} from '../../lib/errors.js'
 import {formatCount, formatQuantity} from '../../lib/numbers.js'
+import {keyOf} from '../../model/topology.js'
 import {type Columns, readCell, toRow} from '../../output/columns.js'
 import {formatRows} from '../../output/formatters/aligned.js'
 import type {Printer} from '../../output/printer.js'
@@ -32,6 +33,8 @@ interface BulkRemovalOptions<R> {
   defaultColumns: readonly string[]
   wording: RemovalWording
   vhost: string | undefined
+  /** Whether the objects are those of several virtual hosts. `columns` then has `vhost`. */
+  isAllVhosts: boolean
   printer: Printer
 }
 
@@ -43,7 +46,7 @@ export class BulkRemoval<R> {
     this.#options = options
     const {printer, columns} = options
     printer.defaultFormatter = 'aligned'
-    Object.assign(printer.listOptions, {columns, keyFields: [this.#nameColumn], hasExplicitColumns: true})
+    Object.assign(printer.listOptions, {columns, keyFields: this.#keyColumns, hasExplicitColumns: true})
   }
 
   /** Prints the selected objects. @throws ToolError (2) if removing them would need a flag besides --yes */
@@ -75,10 +78,14 @@ export class BulkRemoval<R> {
     }
     client.changes.expectedCount = items.length
     const outcomes = await removeWithRevalidation(client, snapshot, targets, {
-      take: (names) => this.#takeSnapshot([], names),
-      isByName: this.#options.selection.conditions.every(({column}) => column === this.#nameColumn),
+      take: (keys) =>
+        this.#takeSnapshot(
+          [],
+          keys?.map((key) => snapshot.selected.get(key) as R),
+        ),
+      isByName: this.#options.selection.conditions.every(({column}) => this.#keyColumns.includes(column)),
     })
-    await this.#printOutcomes(outcomes, snapshot.protectedCount)
+    await this.#printOutcomes(outcomes, snapshot)
     const failed = outcomes.filter(({error}) => error)
     if (failed.length > 0) throw createFailureError(failed, outcomes.length, wording)
   }
@@ -108,12 +115,15 @@ export class BulkRemoval<R> {
     return sentences.filter(Boolean).join(' ')
   }
 
-  async #takeSnapshot(columnNames: readonly string[], names?: readonly string[]): Promise<SelectionSnapshot<R>> {
+  async #takeSnapshot(columnNames: readonly string[], items?: readonly R[]): Promise<SelectionSnapshot<R>> {
     const {client, columns, selection, targets, vhost} = this.#options
     const fields = [this.#nameColumn, ...columnNames].flatMap((name) => columns[name]?.requiredFields ?? [])
     const takenAt = clock.now()
     const requiredFields = [...new Set([...fields, ...selection.requiredFields])]
-    const named = names && (await targets.listNamed?.(requiredFields, names).catch(ignoreError(InvalidName)))
+    const names = items?.map((item) => this.#nameOf(item))
+    const named =
+      names &&
+      (await targets.listNamed?.(requiredFields, names, this.#vhostOf(items?.[0])).catch(ignoreError(InvalidName)))
     const all = named ?? (await targets.list(requiredFields))
     // An unknown virtual host has no objects, which would look like success.
     if (all.length === 0 && vhost !== undefined && !(await vhosts.exists(client, vhost)))
@@ -124,8 +134,8 @@ export class BulkRemoval<R> {
     return {
       takenAt,
       isPartial: named !== undefined,
-      names: new Set(all.map((item) => this.#nameOf(item))),
-      selected: new Map(selected.map((item) => [this.#nameOf(item), item])),
+      names: new Set(all.map((item) => this.#keyOf(item))),
+      selected: new Map(selected.map((item) => [this.#keyOf(item), item])),
       protectedCount: matching.length - selected.length,
     }
   }
@@ -134,13 +144,28 @@ export class BulkRemoval<R> {
     return this.#options.defaultColumns[0] ?? 'name'
   }
 
+  get #keyColumns(): string[] {
+    return this.#options.isAllVhosts ? ['vhost', this.#nameColumn] : [this.#nameColumn]
+  }
+
+  #vhostOf(item: R | undefined): string | undefined {
+    return this.#options.isAllVhosts ? String(readCell(this.#options.columns.vhost, item)) : undefined
+  }
+
+  #keyOf(item: R): string {
+    const [vhost, name] = [this.#vhostOf(item), this.#nameOf(item)]
+    return vhost === undefined ? name : keyOf({vhost, name})
+  }
+
   #nameOf(item: R): string {
     return String(readCell(this.#options.columns[this.#nameColumn], item) ?? '')
   }
 
   async #printMatches({selected, protectedCount}: SelectionSnapshot<R>): Promise<void> {
     const {columns, defaultColumns, selection, wording} = this.#options
-    const names = [...new Set([...defaultColumns, ...selection.conditions.map(({column}) => column)])]
+    const names = [
+      ...new Set([...this.#keyColumns, ...defaultColumns, ...selection.conditions.map(({column}) => column)]),
+    ]
     const rows = [...selected]
       .sort(([one], [other]) => (one < other ? -1 : 1))
       .map(([, item]) => toRow(columns, names, item, this.#options.printer.isPlain))
@@ -151,17 +176,26 @@ export class BulkRemoval<R> {
     await this.#print([heading, ...table.split('\n').slice(0, -1), ...formatExclusionNote(protectedCount)], rows)
   }
 
-  async #printOutcomes(outcomes: readonly RemovalOutcome[], protectedCount: number): Promise<void> {
+  async #printOutcomes(
+    results: readonly RemovalOutcome[],
+    {selected, protectedCount}: SelectionSnapshot<R>,
+  ): Promise<void> {
     const {one, many, done} = this.#options.wording
+    const outcomes = results.map(({name: key, result, reason = null}) => {
+      const item = selected.get(key) as R
+      return {vhost: this.#vhostOf(item), name: this.#nameOf(item), result, reason}
+    })
     const removed = outcomes.filter(({result}) => result === 'done').length
     const subject = removed === 1 ? `${one} was` : `${many} were`
     const lines = [`${removed === 0 ? 'No' : formatCount(removed)} ${subject} ${done}.`]
     const reasons = new Set(outcomes.flatMap(({result, reason}) => (result === 'done' ? [] : [reason])))
     for (const reason of reasons) {
       const remaining = outcomes.filter((outcome) => outcome.reason === reason)
-      lines.push(`Not ${done} (${reason}):`, ...remaining.map(({name}) => `  ${name}`))
+      lines.push(`Not ${done} (${reason}):`, ...remaining.map(formatName))
     }
-    const rows = outcomes.map(({name, result, reason = null}): Row => Object.entries({name, result, reason}))
+    const rows = outcomes.map(
+      ({vhost, ...fields}): Row => Object.entries(vhost === undefined ? fields : {vhost, ...fields}),
+    )
     await this.#print([...lines, ...formatExclusionNote(protectedCount)], rows)
   }
 
@@ -169,6 +203,9 @@ export class BulkRemoval<R> {
     return this.#options.printer.printResult({lines, object: rows.map((row) => new TermMap(row)), rows})
   }
 }
+
+const formatName = ({vhost, name}: {vhost: string | undefined; name: string}): string =>
+  vhost === undefined ? `  ${name}` : `  ${name} in vhost ${vhost}`
 
 const formatExclusionNote = (count: number) =>
   count > 0 ? [`Excluded: ${formatCount(count)} protected (built-in, exclusive, or used by rmqctl or your login).`] : []

@@ -8,6 +8,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {ignoreError, ToolError} from '../../lib/errors.js'
 import {formatCount, formatQuantity} from '../../lib/numbers.js'
+import {mapConcurrently} from '../../lib/parallel.js'
 import {formatList, selectPlural} from '../../lib/text.js'
 import {countsFromStatistics} from '../../model/queue.js'
 import {
@@ -18,9 +19,12 @@ import {
   QueueUnavailable,
   totalFields,
 } from '../../model/queue_counts.js'
+import {keyOf} from '../../model/topology.js'
 import type {ResourceRef} from '../../operations/state/counts.js'
 import {awaitExactCounts, type IdlePeriod, observeQueues, writeIfIdle} from '../../operations/state/idle_queues.js'
 import type {Io} from '../../output/io.js'
+import type {ConnectedCommand} from '../connection/connected_command.js'
+import {listInAllVhosts} from '../lists/all_vhosts.js'
 import {type Condition, limitsConsumers, type Selection} from '../views/conditions.js'
 import {RemovalSkipped, type RemovalTargets} from './revalidate_removal.js'
 
@@ -39,16 +43,40 @@ export async function suggestQueue(client: HttpClient, io: Io, vhost: string, na
 const excludesUsedQueues = ({column, findViolation}: Condition): boolean =>
   countColumns.test(column) && findViolation(0) === undefined
 
-function createLister(client: HttpClient, vhost: string, selection: Selection | undefined) {
-  let shouldWarn = selection?.conditions.some(({column}) => countColumns.test(column))
-  return async (fields: string[]) => {
+/** Lists the virtual hosts that have a queue with a matching name, so that no queue of another is queried. */
+async function listMatchingVhosts(command: ConnectedCommand, conditions: readonly Condition[]): Promise<string[]> {
+  const mayMatch = (queue: Queue) =>
+    conditions.every(
+      ({column, findViolation}) => (column !== 'vhost' && column !== 'name') || !findViolation(queue[column]),
+    )
+  const list = (vhost: string | undefined) =>
+    queues.list(command.client, vhost, ['vhost', 'name'], {source: 'metadata'})
+  const names = new Set<string>()
+  for await (const listed of listInAllVhosts(command, {list, growsWithTopology: true}))
+    for (const {vhost} of listed.filter(mayMatch)) names.add(vhost)
+  return [...names]
+}
+
+const withVhost = (listed: Queue[], vhost: string): Queue[] => listed.map((queue) => ({...queue, vhost}))
+
+/** @param onlyVhost `undefined` for all virtual hosts */
+function createLister(command: ConnectedCommand, onlyVhost: string | undefined, conditions: readonly Condition[]) {
+  const {client} = command
+  const needsCounts = conditions.some(({column}) => countColumns.test(column))
+  const warnedVhosts = new Set<string>()
+  let vhostNames = onlyVhost === undefined ? undefined : [onlyVhost]
+  const listInVhost = async (vhost: string, fields: string[]) => {
     const listed = await consumers.listQueuesWithCounts(client, vhost, ['type', 'exclusive', ...fields])
-    const warning = shouldWarn && describeUnknownCounts(listed, vhost)
+    const warning = needsCounts && !warnedVhosts.has(vhost) && describeUnknownCounts(listed, vhost)
     if (warning) {
       client.warn(warning)
-      shouldWarn = false
+      warnedVhosts.add(vhost)
     }
-    return listed
+    return withVhost(listed, vhost)
+  }
+  return async (fields: string[]) => {
+    vhostNames ??= await listMatchingVhosts(command, conditions)
+    return (await mapConcurrently(vhostNames, (vhost) => listInVhost(vhost, fields))).flat()
   }
 }
 
@@ -100,43 +128,50 @@ export async function removeQuorumQueue(
  * --allow-data-loss skips this safeguard.
  */
 export function createQueueTargets(
-  client: HttpClient,
-  {vhost, 'allow-data-loss': isLossAllowed}: {vhost: string; 'allow-data-loss'?: boolean},
+  command: ConnectedCommand,
+  flags: {vhost: string; 'all-vhosts'?: boolean; 'allow-data-loss'?: boolean},
   selection: Selection | undefined,
   remove: RemovalTargets<Queue>['remove'],
 ): RemovalTargets<Queue> {
-  const columns = selection?.conditions.filter(excludesUsedQueues).map(({column}) => column) ?? []
-  const needsProof = (queue: Queue) => !isLossAllowed && columns.length > 0 && queues.hasStaleCounts(queue)
+  const {client} = command
+  const conditions = selection?.conditions ?? []
+  const columns = conditions.filter(excludesUsedQueues).map(({column}) => column)
+  const needsProof = (queue: Queue) => !flags['allow-data-loss'] && columns.length > 0 && queues.hasStaleCounts(queue)
   const isProvable = (queue: Queue) => queue.type === 'quorum' && !queue[countsFromStatistics]
   const periods = new Map<string, IdlePeriod>()
   const startedAt = clock.now()
   return {
-    list: createLister(client, vhost, selection),
-    listNamed: (fields, names) => consumers.listNamedQueuesWithCounts(client, vhost, ['exclusive', ...fields], names),
-    groupOf: (queue) => (isAvailable(queue) ? queue.type : 'unavailable'),
+    list: createLister(command, flags['all-vhosts'] ? undefined : flags.vhost, conditions),
+    listNamed: (fields, names, vhost = flags.vhost) =>
+      consumers.listNamedQueuesWithCounts(client, vhost, ['exclusive', ...fields], names),
+    groupOf: (queue) => `${isAvailable(queue) ? queue.type : 'unavailable'} ${queue.vhost}`,
     /** Excludes exclusive queues, which only their own connection can delete or purge. */
     isProtected: ({exclusive}) => exclusive === true,
     describeLoss,
     async inspect(items) {
-      const refs = items.filter((queue) => needsProof(queue) && isProvable(queue)).map(({name}) => ({vhost, name}))
-      for (const period of await observeQueues(client, refs)) periods.set(period.queue.name, period)
+      const refs = items.filter((queue) => needsProof(queue) && isProvable(queue))
+      for (const period of await observeQueues(client, refs)) periods.set(keyOf(period.queue), period)
     },
     findBlocker: (items) =>
       describeStaleCounts(
-        items.filter((queue) => needsProof(queue) && !(isProvable(queue) && periods.has(queue.name))),
+        items.filter((queue) => needsProof(queue) && !(isProvable(queue) && periods.has(keyOf(queue)))),
+        flags['all-vhosts'],
       ),
     async awaitStatistics(items) {
-      if (items.length === 0 || !selection?.conditions.some(limitsConsumers)) return false
+      if (!conditions.some(limitsConsumers)) return false
       // Other users get each queue's own count of consumers, which lags further.
       const delayMs = session.canMonitor(await session.whoami(client)) ? collectionDelayMs : statisticsDelayMs
-      return awaitAllConsumers(client, vhost, startedAt + delayMs)
+      const vhostNames = [...new Set(items.map(({vhost}) => vhost))]
+      return (
+        await mapConcurrently(vhostNames, (vhost) => awaitAllConsumers(client, vhost, startedAt + delayMs))
+      ).includes(true)
     },
     async settle() {
       if (periods.size > 0) await awaitColumns(client, [...periods.values()], columns)
       return periods.size > 0
     },
     async remove(queue, sender) {
-      const period = periods.get(queue.name)
+      const period = periods.get(keyOf(queue))
       if (!period) await remove(queue, sender)
       else if (!(await writeIfIdle(sender, period, (guarded) => remove(queue, guarded))))
         throw new RemovalSkipped('it was used during the check: stop its clients, or add --allow-data-loss')
@@ -158,9 +193,9 @@ function describeLoss(items: readonly Queue[]): string {
   return sentences.filter(Boolean).join(' ')
 }
 
-function describeStaleCounts(items: readonly Queue[]): string | undefined {
+function describeStaleCounts(items: readonly Queue[], isAllVhosts = false): string | undefined {
   if (items.length === 0) return undefined
-  const quoted = items.map(({name}) => `'${name}'`)
+  const quoted = items.map(({vhost, name}) => (isAllVhosts ? `'${name}' in vhost '${vhost}'` : `'${name}'`))
   const pronoun = selectPlural(items, 'it', 'them')
   const consequence = `${formatList(quoted, 5)} may hold more messages than reported. Add --allow-data-loss to include ${pronoun}`
   const cause = items.find((queue) => queue[countsFromStatistics])?.[countsFromStatistics]

@@ -13,8 +13,12 @@ import {toClause} from '../../lib/text.js'
 export interface RemovalTargets<R> {
   /** Lists all objects in their current state. @param fields the response fields that each item must have */
   list(fields: string[]): Promise<R[]>
-  /** Reads a few objects with one request each. Returns `undefined` if their endpoint cannot supply `fields`. */
-  listNamed?(fields: string[], names: readonly string[]): Promise<R[] | undefined>
+  /**
+   * Reads a few objects with one request each. Returns `undefined` if their endpoint cannot supply `fields`.
+   *
+   * @param vhost with --all-vhosts, the virtual host of the objects, which `groupOf` must include
+   */
+  listNamed?(fields: string[], names: readonly string[], vhost?: string): Promise<R[] | undefined>
   /**
    * Each call of `listNamed` gets one group only, so that a group that it cannot read does not slow down the others.
    */
@@ -38,7 +42,10 @@ export interface RemovalTargets<R> {
   findBlocker?(items: readonly R[]): string | undefined
 }
 
-/** The objects that existed, and those that --match and --where selected, at one point in time. */
+/**
+ * The objects that existed, and those that --match and --where selected, at one point in time. With --all-vhosts, a
+ * name in this file is a key that includes the virtual host.
+ */
 export interface SelectionSnapshot<R> {
   /** When the listing began, as returned by `clock.now()`. */
   takenAt: number

@@ -136,6 +136,38 @@ describe('a selection of queues', () => {
   })
 })
 
+describe.each(['delete_queue', 'purge_queue'])('%s --all-vhosts', (command) => {
+  it.each([
+    [['tmp'], 'does not accept a name'],
+    [['--match', '^tmp', '-p', 'a'], 'mutually exclusive'],
+    [['--match', ''], 'matches every name'],
+  ])('refuses %j', async (argv, reason) => {
+    const outcome = await run(command, '--all-vhosts', '--yes', ...argv)
+    expect(outcome).toMatchObject({exitCode: 64, stderr: expect.stringContaining(reason)})
+    expect(broker.requests).toEqual([])
+  })
+
+  it('checks each queue again in its own virtual host after a slow listing, and reads no other', async () => {
+    const queue = {name: 'tmp', type: 'classic', state: 'running', messages: 0, durable: true}
+    const all = [...['a', 'b'].map((vhost) => ({...queue, vhost})), {...queue, name: 'other', vhost: 'c'}]
+    broker.responses.set('/queues', all)
+    for (const each of all) {
+      broker.addVhost(each.vhost)
+      broker.responses.set(`/queues/${each.vhost}`, [each])
+      broker.responses.set(`/queues/${each.vhost}/tmp`, {...each, durable: each.vhost === 'b'})
+    }
+    vi.spyOn(broker.responses, 'get').mockImplementation((path) => {
+      if (path === '/queues/a') vi.advanceTimersByTime(3000)
+      return Map.prototype.get.call(broker.responses, path)
+    })
+    broker.accept(/^DELETE/)
+    const {stdout} = await remove(command, '--all-vhosts', '--where', 'durable=true')
+    expect(stdout).toContain('(it no longer matches):\n  tmp in vhost a\n')
+    expect(broker.writes).toEqual([expect.stringMatching(/^DELETE \/queues\/b\/tmp/)])
+    expect(broker.requests).not.toContain('GET /queues/c')
+  })
+})
+
 it('close_connection keeps a connection whose name also exists on another node', async () => {
   broker.degrade({running: true})
   broker.responses.set('/connections', [connection, {...connection, node: 'rabbit@two'}])
