@@ -180,7 +180,7 @@ describe.concurrent('doctor', () => {
     {type: 'classic', prefetch: 10, rules: ['stuck-consumer', 'growing-queue']},
     {type: 'quorum', prefetch: 10, rules: ['stuck-consumer', 'growing-queue']},
     {type: 'classic', prefetch: 1, rules: ['growing-queue']},
-    {type: 'classic', prefetch: 0, rules: ['growing-queue']},
+    {type: 'classic', prefetch: 0, rules: ['stuck-consumer', 'growing-queue']},
   ])(
     'reports in every run only the stuck consumer of a shared channel: $type, prefetch $prefetch',
     async ({type, prefetch, rules}, context) => {

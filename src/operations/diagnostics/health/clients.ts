@@ -1,4 +1,5 @@
 import type {Connection} from '../../../client/api/connections/index.js'
+import type {MetricDetails} from '../../../client/api/statistics.js'
 import {groupBy, groupValues} from '../../../lib/collections.js'
 import {formatApproximateDuration, formatQuantity} from '../../../lib/numbers.js'
 import type {ClientApplication} from '../../../model/application.js'
@@ -19,6 +20,8 @@ interface ConsumerGroup {
   prefetchLimit: number
   /** Whether a consumer has a prefetch limit above 1. */
   prefetchesSeveral: boolean
+  /** The number of consumers; 0 for a channel that only polls. */
+  consumerCount: number
   stats: RateStats<'ack' | 'deliver_get'> | undefined
 }
 
@@ -28,18 +31,27 @@ interface Inactivity {
   isLowerBound: boolean
 }
 
-/** Measures the time without deliveries and acknowledgements; 0 if the statistics show no delivery yet. */
-function measureInactivity(stats: ConsumerGroup['stats']): Inactivity {
+/**
+ * Measures the time without deliveries and acknowledgements; 0 if the statistics show no delivery yet.
+ *
+ * @param ignoredDeliveries how many of the latest deliveries are no sign of activity. The first one always is.
+ */
+function measureInactivity(stats: ConsumerGroup['stats'], ignoredDeliveries: number): Inactivity {
   if (!stats?.deliver_get_details?.samples?.[0]?.sample) return {ms: 0, isLowerBound: false}
-  const [sinceAck, sinceDelivery] = [stats?.ack_details, stats?.deliver_get_details].map(({samples = []} = {}) => {
+  const measure = ({samples = []}: MetricDetails = {}, ignoredCount = 0): Inactivity => {
     const [newest] = samples
-    const changeIndex = samples.findIndex(({sample}) => sample !== newest?.sample)
+    const total = Number(newest?.sample)
+    const changeIndex = samples.findIndex(
+      ({sample}) => Math.abs(total - sample) > ignoredCount || (sample === 0 && total > 0),
+    )
     const oldestUnchanged = samples.at(changeIndex === -1 ? -1 : changeIndex - 1)
     return {
       ms: Number(newest?.timestamp ?? 0) - Number(oldestUnchanged?.timestamp ?? 0),
       isLowerBound: changeIndex === -1,
     }
-  }) as [Inactivity, Inactivity]
+  }
+  const sinceAck = measure(stats.ack_details)
+  const sinceDelivery = measure(stats.deliver_get_details, ignoredDeliveries)
   return sinceAck.ms < sinceDelivery.ms ? sinceAck : sinceDelivery
 }
 
@@ -51,14 +63,15 @@ export const mayBeCelery = (connection: Connection | undefined) => connection?.c
 
 /**
  * How long a consumer may hold messages without activity before it is reported as stuck. `neverAcknowledged` applies if
- * it has never acknowledged one, has a prefetch limit above 1, and does not look like Celery.
+ * it has never acknowledged one, holds several, and does not look like Celery.
  */
 const thresholdsMs = {neverAcknowledged: 30_000, other: 300_000}
 
 /**
  * Reports consumers that hold messages without acknowledging them. This is normally a warning, because a long job or a
  * scheduled Celery task looks the same as a hung consumer. It is an error if the consumer does not look like Celery,
- * has never acknowledged a message, and has filled a prefetch limit above 1 while more messages are waiting.
+ * has never acknowledged a message, and more messages are waiting: in the queue behind a prefetch limit above 1, or
+ * without a limit in the client.
  */
 export const stuckConsumerRule = healthRule('stuck-consumer', 'stuck', (cluster) => {
   const judge = (group: ConsumerGroup) => findStuckConsumer(cluster, group) ?? []
@@ -90,6 +103,7 @@ function groupByChannel(cluster: ClusterView): ConsumerGroup[] {
       unackedCount,
       prefetchLimit,
       prefetchesSeveral: prefetchLimit > 1,
+      consumerCount: consumers.length,
       stats: channel.message_stats,
     }
   })
@@ -113,20 +127,24 @@ function groupByQueue(cluster: ClusterView): ConsumerGroup[] {
       unackedCount,
       prefetchLimit: limits.reduce((sum, limit) => sum + limit, 0),
       prefetchesSeveral: limits.some((limit) => limit > 1),
+      consumerCount: consumers.length,
       stats: queue.longHistory ?? queue.message_stats,
     }
   })
 }
 
 function findStuckConsumer(cluster: ClusterView, group: ConsumerGroup): RuleFinding | undefined {
-  const {vhost, connectionNames, unackedCount, stats} = group
+  const {vhost, connectionNames, consumerCount, unackedCount, stats} = group
   const [connection] = connectionNames
   const clients = connectionNames.map((name) => cluster.findConnection(name))
-  const {ms: inactiveMs, isLowerBound} = measureInactivity(stats)
+  const isCelery = clients.some(mayBeCelery)
+  // Without a limit, the backlog is in the client, which gets new messages even if it hangs.
+  const holdsBacklog = !isCelery && group.prefetchLimit === 0 && consumerCount > 0 && unackedCount > consumerCount
+  const {ms: inactiveMs, isLowerBound} = measureInactivity(stats, holdsBacklog ? unackedCount - 1 : 0)
   if (inactiveMs < thresholdsMs.neverAcknowledged || clients.some(isBlocked)) return undefined
   if (unackedCount < group.prefetchLimit) return undefined
-  const isCelery = clients.some(mayBeCelery)
-  const hasOmittedAck = !isCelery && group.prefetchesSeveral && stats?.ack_details?.samples?.[0]?.sample === 0
+  const holdsSeveral = holdsBacklog || (!isCelery && group.prefetchesSeveral)
+  const hasOmittedAck = holdsSeveral && stats?.ack_details?.samples?.[0]?.sample === 0
   if (!hasOmittedAck && inactiveMs < thresholdsMs.other) return undefined
   const duration = `${isLowerBound ? 'at least ' : ''}${formatApproximateDuration(inactiveMs)}`
   const consumed = group.queueNames.map((name) => ({vhost, name}))
@@ -137,17 +155,17 @@ function findStuckConsumer(cluster: ClusterView, group: ConsumerGroup): RuleFind
         vhost,
         queues.map(({name}) => name),
       ),
-      message: `${queues.length > 1 ? 'have' : 'has'} a consumer that has held ${formatQuantity(unackedCount, 'message')} for ${duration} and acknowledged none`,
+      message: `${queues.length > 1 ? 'have' : 'has'} a consumer ${holdsBacklog ? 'with no prefetch limit ' : ''}that has held ${formatQuantity(unackedCount, 'message')} for ${duration} and acknowledged none`,
       clients: cluster.findApplications(connectionNames),
     }
-    const hasBacklog = queues.some((queue) => cluster.findQueue(queue)?.messages_ready)
+    const hasBacklog = holdsBacklog || queues.some((queue) => cluster.findQueue(queue)?.messages_ready)
     if (hasOmittedAck && hasBacklog && connection !== undefined)
       return {...finding, command: ['close_connection', connection, 'stuck consumer']}
     const pattern = isCelery ? 'Celery tasks with a countdown or an ETA' : 'long jobs'
     return {
       ...finding,
       severity: 'warning',
-      message: `${finding.message}, which is normal for ${pattern}`,
+      message: holdsBacklog ? finding.message : `${finding.message}, which is normal for ${pattern}`,
       command: ['list_consumers', '-p', vhost],
     }
   })

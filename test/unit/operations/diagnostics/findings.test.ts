@@ -619,6 +619,11 @@ describe('a queue whose consumer shares a channel with a healthy one', () => {
     channelStats?: object
   }
 
+  const unlimited = (held: number, delivered: object, ack = constant(0)): Scenario => ({
+    jobs: {messages: held, messages_ready: 0, messages_unacknowledged: held, message_stats: counters(ack, delivered)},
+    consumer: {prefetch_count: 0},
+  })
+
   function findRules({jobs, consumer, client, channelStats = counters(rising(50), rising(50))}: Scenario) {
     const consume = (name: string) => ({
       queue: {vhost: '/', name},
@@ -651,7 +656,13 @@ describe('a queue whose consumer shares a channel with a healthy one', () => {
     [
       'has no prefetch limit and holds ever more',
       {jobs: holdsAll, consumer: {prefetch_count: 0}},
-      'growing-queue error',
+      'stuck-consumer error,growing-queue error',
+    ],
+    ['has no prefetch limit and holds the whole backlog', unlimited(20_000, constant(20_000)), 'stuck-consumer error'],
+    [
+      'has no prefetch limit and stopped minutes ago',
+      unlimited(20_000, constant(20_007, 40), constant(7, 40)),
+      'stuck-consumer warning',
     ],
     [
       'is too slow for dead letters',
@@ -659,7 +670,7 @@ describe('a queue whose consumer shares a channel with a healthy one', () => {
       'growing-queue warning',
     ],
   ])('is reported if the consumer %s', (_, scenario, expected) => {
-    expect(findRules(scenario)).toEqual([expected])
+    expect(findRules(scenario)).toEqual(expected.split(','))
   })
 
   it.each([4.9, 5, 10])(
@@ -675,6 +686,10 @@ describe('a queue whose consumer shares a channel with a healthy one', () => {
     ['has its first job', {jobs: {messages_unacknowledged: 1}, consumer: {prefetch_count: 1}}],
     ['is below its prefetch limit', {consumer: {prefetch_count: 20}}],
     ['is blocked', {client: {state: 'blocked'}}],
+    ['has no prefetch limit and has its first job', unlimited(1, constant(1))],
+    ['has no prefetch limit and has just got a backlog', unlimited(2100, samples(2000, 2000, 0, 0, 0, 0, 0))],
+    ['has no prefetch limit and works through a backlog', unlimited(2000, constant(2006), rising(1))],
+    ['has no prefetch limit and rejects what it gets', unlimited(5, rising(100))],
     ['rejects messages quickly', {jobs: {...growing, message_stats: counters(constant(0), rising(100))}}],
     ['collects a batch', {jobs: holdsAll, consumer: {prefetch_count: 5000}}],
     [

@@ -1,0 +1,48 @@
+import {spawn} from 'node:child_process'
+import {fileURLToPath} from 'node:url'
+import amqp from 'amqplib'
+import {expect, it, onTestFinished, vi} from 'vitest'
+import {callApi} from '../../helpers/broker/api.js'
+import {runDoctor, waitForFinding} from '../../helpers/live/doctor.js'
+import {assertInstalled, python} from '../../helpers/live/python_worker.js'
+import {fillQueue} from '../../helpers/live/queue_messages.js'
+import {createVhost, sendRequest} from '../../helpers/live/requests.js'
+import {broker} from '../../helpers/live/shared_broker.js'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+
+assertInstalled('celery')
+
+const vhost = 'unlimited'
+
+it('reports a consumer with no prefetch limit that holds a backlog, unlike a long job and Celery', async () => {
+  await createVhost(broker, vhost)
+  onTestFinished(async () => void (await callApi(broker, 'DELETE', `/vhosts/${vhost}`)))
+  const url = `${broker.amqpUrl}/${vhost}`
+  const script = fileURLToPath(new URL('../../data/clients/patterns.py', import.meta.url))
+  const celery = spawn(python, [script, 'celery', url], {stdio: 'ignore'})
+  onTestFinished(() => void celery.kill('SIGKILL'))
+  const holdsTasks = (channel: {messages_unacknowledged?: number}) => channel.messages_unacknowledged === 20
+  const listChannels = () => sendRequest(broker, 'GET', `/vhosts/${vhost}/channels`)
+  await vi.waitUntil(async () => (await listChannels()).some(holdsTasks), {timeout: 60_000, interval: 500})
+
+  const connection = await amqp.connect(url)
+  onTestFinished(() => connection.close())
+  // The others have held their messages for longer by the time that the last one is reported.
+  for (const [name, count] of Object.entries({'long-job': 1, hoarded: 2000})) {
+    const channel = await connection.createChannel()
+    await channel.assertQueue(name, {durable: true})
+    await fillQueue(broker, vhost, name, count)
+    await channel.consume(name, () => {})
+  }
+
+  await waitForFinding(broker, 'stuck-consumer', vhost)
+  const message = /has a consumer with no prefetch limit that has held 2,000 messages for .* and acknowledged none$/m
+  expect(await runDoctor(broker, vhost)).toMatchObject({
+    exitCode: 69,
+    findings: [{severity: 'error', objects: [{name: 'hoarded'}], message: expect.stringMatching(message)}],
+  })
+  const describeQueue = async (name: string) =>
+    (await runRmqctl(broker, ['describe_queue', '-p', vhost, name], asRmqctl)).stdout
+  expect(await describeQueue('hoarded')).toContain('with no prefetch limit')
+  expect(await describeQueue('long-job')).toMatch(/Problems:?\s+none/)
+})
