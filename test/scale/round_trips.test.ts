@@ -72,10 +72,13 @@ const lists = Object.values(readCommands()).filter(
 )
 
 describe.each(lists.map(({id}) => id))('%s --all-vhosts', (id) => {
-  it('takes at most 3 round trips, and has the rows of each virtual host', async () => {
+  // An empty list of stream clients needs one more, to rule out that statistics are disabled. Consumers are read only
+  // after the search for new workers, which takes up to five.
+  const target = id === 'list_consumers' ? 8 : id.includes('stream') ? 4 : 3
+
+  it(`takes at most ${target} round trips, and has the rows of each virtual host`, async () => {
     const {stdout, roundTrips, trace} = await measure(`${id} --all-vhosts --formatter json`)
-    // An empty list of stream clients needs one more, to rule out that statistics are disabled.
-    expect(roundTrips, trace).toBeLessThanOrEqual(id.includes('stream') ? 4 : 3)
+    expect(roundTrips, trace).toBeLessThanOrEqual(target)
     // For one virtual host, that command prints an object.
     if (id === 'list_vhost_limits') return
     const expected = []

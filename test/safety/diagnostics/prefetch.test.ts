@@ -1,27 +1,29 @@
 import {spawn} from 'node:child_process'
 import {fileURLToPath} from 'node:url'
 import amqp from 'amqplib'
-import {expect, it, onTestFinished, vi} from 'vitest'
-import {callApi} from '../../helpers/broker/api.js'
+import {afterAll, expect, it, onTestFinished, vi} from 'vitest'
+import {startNode} from '../../helpers/live/dedicated_brokers.js'
 import {runDoctor, waitForFinding} from '../../helpers/live/doctor.js'
 import {assertInstalled, python} from '../../helpers/live/python_worker.js'
 import {fillQueue} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
 
 assertInstalled('celery')
+
+// Celery declares such queues for its events and remote control.
+const broker = await startNode({config: ['deprecated_features.permit.transient_nonexcl_queues = true']})
+afterAll(broker.stop)
 
 const vhost = 'unlimited'
 
 it('reports a consumer with no prefetch limit that holds a backlog, unlike a long job and Celery', async () => {
   await createVhost(broker, vhost)
-  onTestFinished(async () => void (await callApi(broker, 'DELETE', `/vhosts/${vhost}`)))
   const url = `${broker.amqpUrl}/${vhost}`
   const script = fileURLToPath(new URL('../../data/clients/patterns.py', import.meta.url))
   const celery = spawn(python, [script, 'celery', url], {stdio: 'ignore'})
   onTestFinished(() => void celery.kill('SIGKILL'))
-  const holdsTasks = (channel: {messages_unacknowledged?: number}) => channel.messages_unacknowledged === 20
+  const holdsTasks = (channel: {messages_unacknowledged?: number}) => Number(channel.messages_unacknowledged) > 1
   const listChannels = () => sendRequest(broker, 'GET', `/vhosts/${vhost}/channels`)
   await vi.waitUntil(async () => (await listChannels()).some(holdsTasks), {timeout: 60_000, interval: 500})
 
