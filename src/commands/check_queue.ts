@@ -11,10 +11,18 @@ import {listUnavailable} from '../client/api/queues/unavailable.js'
 import {withZeroRates} from '../client/api/statistics.js'
 import {ignoreNotFound} from '../client/broker_errors.js'
 import {collectionDelayMs} from '../client/data_sources.js'
+import {isAddressable} from '../client/http/path.js'
 import {clock} from '../lib/clock.js'
 import {isNumber} from '../lib/erlang/term.js'
 import {countsFromStatistics} from '../model/queue.js'
-import {countOf, describeOutage, isAvailable, totalFields, withOutageState} from '../model/queue_counts.js'
+import {
+  countOf,
+  describeOutage,
+  isAvailable,
+  mqttQos0Type,
+  totalFields,
+  withOutageState,
+} from '../model/queue_counts.js'
 import {formatCell} from '../output/cell.js'
 import type {CheckResult} from '../output/check_result.js'
 import type {Columns} from '../output/columns.js'
@@ -120,8 +128,10 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   }
 
   async #withListedConsumers(queue: Queue, fields: string[]): Promise<Queue> {
-    if (!fields.includes('consumers')) return queue
-    const listed = await ignoreNotFound(consumers.listOfQueue(this.client, {vhost: this.flags.vhost, name: queue.name}))
+    if (!fields.includes('consumers') || queue.type === mqttQos0Type) return queue
+    const {vhost} = this.flags
+    if (![vhost, queue.name].every(isAddressable)) return (await consumers.fetchListedCounts(this.client, vhost))(queue)
+    const listed = await ignoreNotFound(consumers.listOfQueue(this.client, {vhost, name: queue.name}))
     return consumers.withListedCount(queue, listed?.length)
   }
 }

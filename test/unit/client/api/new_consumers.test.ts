@@ -106,6 +106,12 @@ describe('check_queue', () => {
     expect(await run('check_queue', 'q', ...condition.split(' '))).toMatchObject({exitCode: 69})
   })
 
+  it("finds the consumer of the queue '..', which cannot be sent in a path", async () => {
+    broker.addQueue('..')
+    broker.setConsumer('..', 'worker')
+    expect((await run('check_queue', '..', 'consumers=0')).stderr).toContain('consumers is 1')
+  })
+
   it('warns of a new consumer', async () => {
     startWorker()
     expect((await run('check_queue', 'q', '--warn-max', 'consumers=0')).stdout).toContain('consumers is 1')
