@@ -135,7 +135,9 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   }
 
   protected get targets() {
-    return createQueueTargets(this, this.flags, this.selection, (queue, client) => this.#removeSelected(queue, client))
+    return createQueueTargets(this.client, this.flags, this.selection, (queue, client) =>
+      this.#removeSelected(queue, client),
+    )
   }
 
   /** Only classic queues support `if-empty` and `if-unused`. */

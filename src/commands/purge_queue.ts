@@ -40,7 +40,7 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
 
   protected get targets() {
     const {flags, selection} = this
-    return createQueueTargets(this, flags, selection, async (queue, client) => {
+    return createQueueTargets(this.client, flags, selection, async (queue, client) => {
       const {vhost, name, type} = queue
       // The broker would not respond until a killed node is back (4.0.5, 4.2.5).
       if (!isAvailable(queue)) throw new QueueUnavailable(queue)

@@ -258,7 +258,9 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     const list = (vhost: string | undefined) => this.items(fields, vhost)
     if (!this.query.isAllVhosts) return yield this.collected ?? (await list(this.flags.vhost))
     const onOmitted = (vhosts: string[]) => (this.#omittedVhosts = vhosts)
-    yield* listInAllVhosts(this.client, {list, growsWithTopology: this.statics.growsWithTopology, onOmitted})
+    const {growsWithTopology} = this.statics
+    const conditions = this.query.selection?.conditions ?? []
+    yield* listInAllVhosts(this.client, {list, growsWithTopology, conditions, onOmitted})
   }
 
   protected row(names: readonly string[], item: R): Row {

@@ -10,13 +10,15 @@ import {compareBytes} from '../../lib/byte_order.js'
 import {ignoreError, isAccessDenied, ResponseOverdue, TooLarge, ToolError} from '../../lib/errors.js'
 import {mapInOrder} from '../../lib/parallel.js'
 import {formatList, selectPlural} from '../../lib/text.js'
+import type {Condition} from '../views/conditions.js'
 
 interface VhostList<R> {
   /** For `undefined`, this lists the objects of all virtual hosts, each with a `vhost` field. */
   list(vhost: string | undefined): Promise<R[]>
   /** Whether the list grows with the number of queues or exchanges. If so, a large cluster is read one virtual host at a time. */
   growsWithTopology: boolean
-  /** Receives the virtual hosts that the user can see but not access, as with the monitoring tag. */
+  conditions: readonly Condition[]
+  /** Receives the virtual hosts that `conditions` accept and the user can see but not access, as with the monitoring tag. */
   onOmitted(vhosts: string[]): void
 }
 
@@ -29,7 +31,7 @@ interface VhostList<R> {
  */
 export async function* listInAllVhosts<R extends object>(
   client: HttpClient,
-  {list, growsWithTopology, onOmitted}: VhostList<R>,
+  {list, growsWithTopology, conditions, onOmitted}: VhostList<R>,
 ): AsyncGenerator<R[]> {
   const [names, user, isLarge] = await Promise.all([
     vhosts.listNames(client),
@@ -54,7 +56,9 @@ export async function* listInAllVhosts<R extends object>(
   }
   const [firstRefusal] = reader.refusals.values()
   if (hidden.length === names.length && firstRefusal) throw firstRefusal
-  onOmitted(hidden)
+  onOmitted(
+    hidden.filter((name) => !conditions.some(({column, findViolation}) => column === 'vhost' && findViolation(name))),
+  )
 }
 
 /** Call this after printing a list that omits the virtual hosts in `hidden`. @throws ToolError (3) if there are any */

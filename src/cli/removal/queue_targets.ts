@@ -5,6 +5,7 @@ import * as session from '../../client/api/session/index.js'
 import {QueueNotFound} from '../../client/broker_errors.js'
 import {collectionDelayMs, statisticsDelayMs} from '../../client/data_sources.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {MissingPermission} from '../../client/http/missing_permission.js'
 import {clock} from '../../lib/clock.js'
 import {ignoreError, ToolError} from '../../lib/errors.js'
 import {formatCount, formatQuantity} from '../../lib/numbers.js'
@@ -23,7 +24,6 @@ import {keyOf} from '../../model/topology.js'
 import type {ResourceRef} from '../../operations/state/counts.js'
 import {awaitExactCounts, type IdlePeriod, observeQueues, writeIfIdle} from '../../operations/state/idle_queues.js'
 import type {Io} from '../../output/io.js'
-import type {ConnectedCommand} from '../connection/connected_command.js'
 import {listInAllVhosts} from '../lists/all_vhosts.js'
 import {type Condition, limitsConsumers, type Selection} from '../views/conditions.js'
 import {RemovalSkipped, type RemovalTargets} from './revalidate_removal.js'
@@ -43,16 +43,27 @@ export async function suggestQueue(client: HttpClient, io: Io, vhost: string, na
 const excludesUsedQueues = ({column, findViolation}: Condition): boolean =>
   countColumns.test(column) && findViolation(0) === undefined
 
-/** Lists the virtual hosts that have a queue with a matching name, so that no queue of another is queried. */
-async function listMatchingVhosts(command: ConnectedCommand, conditions: readonly Condition[]): Promise<string[]> {
+/**
+ * Lists the virtual hosts that have a queue with a matching name, so that no queue of another is queried.
+ *
+ * @throws MissingPermission (77) if the selection would omit one that the user can see to exist
+ */
+async function listMatchingVhosts(client: HttpClient, conditions: readonly Condition[]): Promise<string[]> {
   const mayMatch = (queue: Queue) =>
     conditions.every(
       ({column, findViolation}) => (column !== 'vhost' && column !== 'name') || !findViolation(queue[column]),
     )
-  const list = (vhost: string | undefined) =>
-    queues.list(command.client, vhost, ['vhost', 'name'], {source: 'metadata'})
+  const list = (vhost: string | undefined) => queues.list(client, vhost, ['vhost', 'name'], {source: 'metadata'})
   const names = new Set<string>()
-  for await (const listed of listInAllVhosts(command, {list, growsWithTopology: true}))
+  const onOmitted = ([vhost]: string[]) => {
+    if (vhost !== undefined)
+      throw new MissingPermission(
+        client.url,
+        vhost,
+        `the user cannot see the queues of vhost '${vhost}': leave it out with --where 'vhost!=NAME'.`,
+      )
+  }
+  for await (const listed of listInAllVhosts(client, {list, growsWithTopology: true, conditions, onOmitted}))
     for (const {vhost} of listed.filter(mayMatch)) names.add(vhost)
   return [...names]
 }
@@ -60,8 +71,7 @@ async function listMatchingVhosts(command: ConnectedCommand, conditions: readonl
 const withVhost = (listed: Queue[], vhost: string): Queue[] => listed.map((queue) => ({...queue, vhost}))
 
 /** @param onlyVhost `undefined` for all virtual hosts */
-function createLister(command: ConnectedCommand, onlyVhost: string | undefined, conditions: readonly Condition[]) {
-  const {client} = command
+function createLister(client: HttpClient, onlyVhost: string | undefined, conditions: readonly Condition[]) {
   const needsCounts = conditions.some(({column}) => countColumns.test(column))
   const warnedVhosts = new Set<string>()
   let vhostNames = onlyVhost === undefined ? undefined : [onlyVhost]
@@ -75,7 +85,7 @@ function createLister(command: ConnectedCommand, onlyVhost: string | undefined, 
     return withVhost(listed, vhost)
   }
   return async (fields: string[]) => {
-    vhostNames ??= await listMatchingVhosts(command, conditions)
+    vhostNames ??= await listMatchingVhosts(client, conditions)
     return (await mapConcurrently(vhostNames, (vhost) => listInVhost(vhost, fields))).flat()
   }
 }
@@ -128,12 +138,11 @@ export async function removeQuorumQueue(
  * --allow-data-loss skips this safeguard.
  */
 export function createQueueTargets(
-  command: ConnectedCommand,
+  client: HttpClient,
   flags: {vhost: string; 'all-vhosts'?: boolean; 'allow-data-loss'?: boolean},
   selection: Selection | undefined,
   remove: RemovalTargets<Queue>['remove'],
 ): RemovalTargets<Queue> {
-  const {client} = command
   const conditions = selection?.conditions ?? []
   const columns = conditions.filter(excludesUsedQueues).map(({column}) => column)
   const needsProof = (queue: Queue) => !flags['allow-data-loss'] && columns.length > 0 && queues.hasStaleCounts(queue)
@@ -141,7 +150,7 @@ export function createQueueTargets(
   const periods = new Map<string, IdlePeriod>()
   const startedAt = clock.now()
   return {
-    list: createLister(command, flags['all-vhosts'] ? undefined : flags.vhost, conditions),
+    list: createLister(client, flags['all-vhosts'] ? undefined : flags.vhost, conditions),
     listNamed: (fields, names, vhost = flags.vhost) =>
       consumers.listNamedQueuesWithCounts(client, vhost, ['exclusive', ...fields], names),
     groupOf: (queue) => `${isAvailable(queue) ? queue.type : 'unavailable'} ${queue.vhost}`,

@@ -1,3 +1,4 @@
+import {parseUri} from '../../lib/amqp_uri.js'
 import {clock} from '../../lib/clock.js'
 import {ignoreError, ToolError} from '../../lib/errors.js'
 import {isObject} from '../../lib/json.js'
@@ -7,7 +8,6 @@ import {listAllProtocols} from './connections/index.js'
 import {listTracked} from './connections/tracked.js'
 import * as parameters from './parameters.js'
 import * as session from './session/index.js'
-import {parseUri} from './shovels.js'
 
 /**
  * Before a decision that relies on the absence of consumers, waits until the statistics have those that a virtual host

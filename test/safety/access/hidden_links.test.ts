@@ -184,6 +184,10 @@ it('a monitoring user is told that a virtual host is omitted, until the suggeste
     })
   expect((await runEverywhere(['list_exchanges', '--all-vhosts'])).stdout).toContain('amq.direct')
   expect(await runEverywhere(['list_queues', '-p', '/'])).toMatchObject({exitCode: 0})
+  expect(await runEverywhere(['list_queues', '--all-vhosts', '--where', 'vhost=/'])).toMatchObject({exitCode: 0})
+  const purge = ['purge_queue', '--all-vhosts', '--match', '^q$', '--yes']
+  expect(await runEverywhere(purge)).toMatchObject({exitCode: 77, stderr: expect.stringContaining(`'${vhost}'`)})
+  expect(await runEverywhere([...purge, '--where', 'vhost=/'])).toMatchObject({exitCode: 0})
   expect(await runOnCall(['list_queues'])).toMatchObject({exitCode: 77})
   expect(await runDoctor()).toMatchObject({exitCode: 0, findings: [{rule: 'unchecked-vhost', severity: 'warning'}]})
 
