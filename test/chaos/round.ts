@@ -100,8 +100,11 @@ export class Round {
   }
 
   /** Returns the URLs at which rmqctl reaches the cluster. */
-  listUrls = (): Promise<string[]> =>
-    Promise.all(this.plan.endpoints.map((index) => this.urlOf(this.testbed.node(index))))
+  async listUrls(): Promise<string[]> {
+    const urls: string[] = []
+    for (const index of this.plan.endpoints) urls.push(await this.urlOf(this.testbed.node(index)))
+    return urls
+  }
 
   /** Appends the URLs of the cluster to a command line. */
   withUrls = async (...args: string[]): Promise<string[]> => [
