@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import {StatusCommand} from '../cli/base/status.js'
 import {assertComplete} from '../cli/lists/all_vhosts.js'
 import {warnOfMissingVhost} from '../cli/lists/empty_list.js'
-import {vhost} from '../cli/parser/flags.js'
+import {everyVhostFlag, vhost} from '../cli/parser/flags.js'
 import {toFederationLinkRecord, toLinkRows} from '../cli/views/links.js'
 import * as federation from '../client/api/federation.js'
 import {listInVhostOrAll} from '../client/api/lookup.js'
@@ -22,6 +22,7 @@ export default class FederationStatus extends StatusCommand<typeof FederationSta
   static override strict = false
   static override flags = {
     ...vhost,
+    ...everyVhostFlag,
     'only-down': Flags.boolean({summary: 'List only links that are down'}),
   }
   static override defaultFormatter = 'erlang' as const

@@ -32,7 +32,8 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders queue_name consumer_tag active']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['consumers']
-  static override limitation = 'a pid has only its node'
+  static override limitation =
+    'a pid has only its node, and a consumer can take five seconds to appear if its user was already connected'
   static override access = 'the management tag and access to the virtual host'
   static override args = columnArgs
   static override flags = {...vhost, ...timeout}

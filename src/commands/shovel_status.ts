@@ -1,14 +1,14 @@
 import {StatusCommand} from '../cli/base/status.js'
-import {assertComplete} from '../cli/lists/all_vhosts.js'
+import {assertComplete, describeCure} from '../cli/lists/all_vhosts.js'
 import {warnOfMissingVhost} from '../cli/lists/empty_list.js'
-import {vhost} from '../cli/parser/flags.js'
+import {everyVhostFlag, vhost} from '../cli/parser/flags.js'
 import {toLinkRows, toShovelRecord} from '../cli/views/links.js'
 import {listHiddenVhosts} from '../client/api/session/access.js'
-import * as session from '../client/api/session/index.js'
 import * as shovels from '../client/api/shovels.js'
 import {nodeSupports} from '../client/api/versions.js'
-import {assertNotHidden, noAccessError} from '../client/api/vhosts/access.js'
+import {assertNotHidden} from '../client/api/vhosts/access.js'
 import {compareBytes} from '../lib/byte_order.js'
+import {ToolError} from '../lib/errors.js'
 
 export default class ShovelStatus extends StatusCommand<typeof ShovelStatus> {
   static override summary = 'List shovels with their states, sources and destinations'
@@ -19,7 +19,7 @@ export default class ShovelStatus extends StatusCommand<typeof ShovelStatus> {
   static override guides = ['shovel']
   static override access = 'the administrator tag, or the monitoring tag and access to the virtual hosts of the shovels'
   static override strict = false
-  static override flags = vhost
+  static override flags = {...vhost, ...everyVhostFlag}
   static override defaultFormatter = 'table' as const
 
   protected override get extendsVhostFlag() {
@@ -47,8 +47,12 @@ export default class ShovelStatus extends StatusCommand<typeof ShovelStatus> {
   }
 
   async #refuseOrDelegate() {
-    const {client, explicitVhost} = this
-    if (explicitVhost !== undefined) throw noAccessError(client, (await session.whoami(client)).name, explicitVhost)
+    if (this.explicitVhost !== undefined)
+      throw new ToolError(
+        `the user has no permissions in vhost '${this.explicitVhost}', so its shovels are hidden.`,
+        'noPermission',
+        {denial: 'permission', notes: [await describeCure(this.client, this.explicitVhost)]},
+      )
     await this.via.prefer('hides the shovels of virtual hosts in which the user has no permissions')
   }
 }

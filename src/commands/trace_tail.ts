@@ -16,7 +16,6 @@ import {
   ensureTracing,
   TapQueue,
   TracingMonitor,
-  tapPrefix,
 } from '../operations/messages/trace/tap.js'
 import {
   formatTraceEvent,
@@ -25,6 +24,7 @@ import {
   type TraceEvent,
 } from '../operations/messages/trace/trace_event.js'
 import {preflight} from '../operations/preflight.js'
+import {tapPrefix} from '../operations/temporary.js'
 
 const pollMs = 250
 /** How long before its access token expires `trace_tail` stops, so that it can still disable tracing with that token. */

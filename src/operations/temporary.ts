@@ -25,8 +25,12 @@ export const movePrefix = `${prefix}move-`
 /** The name prefix of the objects that link two clusters until a migration is finished. */
 export const migrationPrefix = `${prefix}migrate-`
 
+/** The name prefix of the queue of `trace_tail`, which expires by itself. */
+export const tapPrefix = `${prefix}trace-`
+
 /** Whether a name is that of one of rmqctl's own objects, which do not belong in a definitions file. */
-export const isRmqctlObject = (name: string): boolean => isTemporary(name) || name.startsWith(migrationPrefix)
+export const isRmqctlObject = (name: string): boolean =>
+  isTemporary(name) || name.startsWith(migrationPrefix) || name.startsWith(tapPrefix)
 
 /** Generates a name such as `rmqctl-move-mjhx0k2a-9f31c2d4`, whose base-36 timestamp tells a later command its age. */
 export const generateTemporaryName = (purpose: string): string =>
@@ -64,5 +68,5 @@ export function isAbandoned(name: string, purpose: string): boolean {
 /** Whether a running command may still need a temporary object, as it may unless the timestamp in its name is old. */
 export function mayBeInUse(name: string): boolean {
   const [, purpose] = /^rmqctl-([a-z]+)-/.exec(name) ?? []
-  return purpose !== undefined && isTemporary(name) && !isAbandoned(name, purpose)
+  return name.startsWith(tapPrefix) || (purpose !== undefined && isTemporary(name) && !isAbandoned(name, purpose))
 }

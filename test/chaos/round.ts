@@ -254,7 +254,8 @@ export class Round {
 
   #spawn(args: string[]): {child: ChildProcess; exited: Promise<Outcome>} {
     this.log(`$ rmqctl ${args.join(' ')}`)
-    const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent'}
+    // A migration creates the virtual host, which would give the administrator permissions in it.
+    const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', RMQCTL_KEEP_CREATOR_PERMISSIONS: 'false'}
     const child = spawn(process.execPath, [program, ...args], {env, stdio: ['ignore', 'pipe', 'pipe']})
     this.#children.add(child)
     const timer = setTimeout(() => {

@@ -141,7 +141,7 @@ describe('federation_status', () => {
   it.each([
     [
       ['/', 'a'],
-      "Error: the list omits vhost 'a', in which user 'guest' has no permissions.\nAn entry without rights is enough. To set it as an administrator, run: rmqctl set_permissions -p a guest '^$' '^$' '^$'\n",
+      "Error: the list omits vhost 'a', in which user 'guest' has no permissions.\nAn entry without rights is enough. To set one as an administrator, run: rmqctl set_permissions -p a guest '^$' '^$' '^$'\n",
     ],
     [['/'], ''],
   ])('tells a monitoring user of / what the list omits of %j', async (names, stderr) => {

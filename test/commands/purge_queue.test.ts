@@ -27,7 +27,10 @@ describe('purge_queue', () => {
   })
 
   it.each([
-    ['^billing', grantAdvice("'.*' '.*' '^billing|^(q)$'")],
+    [
+      '^billing',
+      `Someone has limited user 'guest' in this virtual host, perhaps on purpose. ${grantAdvice("'.*' '.*' '^billing|^(q)$'")}`,
+    ],
     ['.*', ''],
   ])('suggests permissions only if they could cure a refusal: the read pattern is %s', async (read, advice) => {
     purge('orders').reply(401, {error: 'not_authorised', reason: 'Access refused.'})

@@ -1,14 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {
-  grantAdvice,
-  management,
-  mockOverview,
-  mockUnwritableEntry,
-  mockWhoami,
-  notFound,
-  origin,
-} from '../helpers/management.js'
+import {management, mockOverview, mockUnwritableEntry, mockWhoami, notFound, origin} from '../helpers/management.js'
 import {run, runAs, withStreams} from '../helpers/run.js'
 
 const get = () => management().get('/api/shovels')
@@ -171,7 +163,7 @@ describe('shovel_status', () => {
       exitCode: 3,
       stdout: startingRow,
       stderr: expect.stringMatching(
-        /^Error: the list omits vhost 'orders', .*\n.* -p orders guest '\^\$' '\^\$' '\^\$'\n$/,
+        /^Error: the list omits vhost 'orders', .*\nrmqctl could not set temporary ones.*\n$/,
       ),
     })
   })
@@ -186,7 +178,7 @@ describe('shovel_status', () => {
   it.each([
     [
       ['/', 'a'],
-      "Error: the list omits vhost 'a', in which user 'guest' has no permissions.\nAn entry without rights is enough. To set it as an administrator, run: rmqctl set_permissions -p a guest '^$' '^$' '^$'\n",
+      "Error: the list omits vhost 'a', in which user 'guest' has no permissions.\nAn entry without rights is enough. To set one as an administrator, run: rmqctl set_permissions -p a guest '^$' '^$' '^$'\n",
     ],
     [['/'], ''],
   ])('tells a monitoring user of / what the list omits of %j', async (names, stderr) => {
@@ -232,6 +224,12 @@ describe('shovel_status', () => {
     })
   })
 
+  it('accepts --all-vhosts, unless a virtual host is named too', async () => {
+    arrange([starting])
+    expect(await run('-s', 'shovel_status', '--all-vhosts')).toMatchObject({exitCode: 0, stdout: startingRow})
+    expect(await run('shovel_status', '--all-vhosts', '-p', 'orders')).toMatchObject({exitCode: 64})
+  })
+
   it('is also a command of rabbitmq-diagnostics', async () => {
     arrange([])
     expect(await run('diagnostics', 'shovel_status')).toMatchObject({exitCode: 0, stdout: banner})
@@ -245,7 +243,7 @@ describe('shovel_status', () => {
     hideShovel('/api/parameters/shovel/orders')
     expect(await run('shovel_status', '-p', 'orders')).toMatchObject({
       exitCode: 77,
-      stderr: `Error: user 'guest' has no access to virtual host 'orders'.\n${grantAdvice()}`,
+      stderr: expect.stringMatching(/^Error: the user has no permissions in vhost 'orders', .*\nrmqctl could not set/),
     })
   })
 })

@@ -73,6 +73,6 @@ it('apply of a small file takes few round trips', async () => {
   )
   const {roundTrips, requests} = await measureRoundTrips(broker.url, runThrough('apply', '-p', 'news', file))
   // With Mnesia, the type of the binding's exchange takes one more.
-  const target = meetsMinVersion('4.2', broker.version) ? 12 : 13
+  const target = meetsMinVersion('4.2', broker.version) ? 13 : 14
   expect(roundTrips, requests.map(({line}) => line.slice(0, 100)).join('\n')).toBeLessThanOrEqual(target)
 })

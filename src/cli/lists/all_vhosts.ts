@@ -67,14 +67,19 @@ export async function assertComplete(client: HttpClient, hidden: readonly string
   if (first === undefined) return
   const {name} = await session.whoami(client)
   const quoted = hidden.map((vhost) => `'${vhost}'`)
-  const advice = (await session.isExternal(client))
-    ? await session.describeGrant(client, first)
-    : `An entry without rights is enough. To set ${hidden.length > 1 ? 'the first' : 'it'} as an administrator, run: rmqctl ${session.formatGrantCommand(client, first, name, noRights)}`
   throw new ToolError(
     `the list omits ${selectPlural(hidden, 'vhost')} ${formatList(quoted, 10)}, in which user '${name}' has no permissions.`,
     'partial',
-    {notes: [advice]},
+    {notes: [await describeCure(client, first)]},
   )
+}
+
+/** Says how the user gets to see what the API hides in a virtual host. */
+export async function describeCure(client: HttpClient, vhost: string): Promise<string> {
+  const user = await session.whoami(client)
+  if (await session.isExternal(client)) return session.describeGrant(client, vhost)
+  if (session.isAdministrator(user)) return `${session.noTemporaryEntryReason}.`
+  return `An entry without rights is enough. To set one as an administrator, run: rmqctl ${session.formatGrantCommand(client, vhost, user.name, noRights)}`
 }
 
 /** Lists the items of one virtual host at a time, and records the virtual hosts to which the broker denies access. */

@@ -192,6 +192,11 @@ const selectionFlags = {
 /** The flags with which a `RemovalCommand` selects several objects and confirms their removal. */
 export const bulkFlags = extensionFlags({...selectionFlags, ...yesFlag})
 
+/** For a command that covers all virtual hosts unless it gets --vhost, so that the habit of the other lists works. */
+export const everyVhostFlag = extensionFlags({
+  'all-vhosts': Flags.boolean({summary: 'Cover all virtual hosts, which is the default', exclusive: ['vhost']}),
+})
+
 /** Extends the `bulkFlags` of a command that has --vhost. */
 export const bulkVhostsFlag = extensionFlags({
   'all-vhosts': Flags.boolean({summary: 'With --match or --where: select in all virtual hosts'}),

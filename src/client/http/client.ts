@@ -71,7 +71,7 @@ const createStatisticsWait = ({waitsForStatistics}: SharedClientOptions) =>
  * A request passes through a Reader or a Writer, the Sender (errors), the Failover (retries) and an Endpoint (one URL).
  */
 export class HttpClient {
-  /** The original client if this one comes from `withGuard`, or else this one. Caches use it as their key. */
+  /** The original client if this one comes from `withGuard` or `detach`, or else this one. Caches use it as their key. */
   readonly unguarded: HttpClient
   readonly #failover: Failover
   readonly #overrides: ClientOverrides
@@ -349,7 +349,11 @@ export class HttpClient {
   detach(timeout: number): HttpClient {
     const {retries, hooks} = this.#failover
     const {credentials} = this.#overrides
-    return new HttpClient(this.#failover.withOptions({timeout, retries, hooks}), credentials && {credentials})
+    return new HttpClient(
+      this.#failover.withOptions({timeout, retries, hooks}),
+      credentials && {credentials},
+      this.unguarded,
+    )
   }
 
   /**

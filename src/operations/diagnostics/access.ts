@@ -7,11 +7,12 @@ import type {HttpClient} from '../../client/http/client.js'
 import {listIfVisible, type Snapshot} from '../snapshot/snapshot.js'
 import {type DiagnosticRule, type Finding, runRules, vhostSubject} from './finding.js'
 
-/** What the API hides in some virtual hosts from `user`, which is `undefined` if another backend has its permissions. */
 interface HiddenContents {
-  user: string | undefined
   vhosts: readonly string[]
   subject: string
+  advice: string
+  /** The user for whom an entry without rights is the cure. */
+  grantee?: string
 }
 
 export const accessRules = {
@@ -28,11 +29,11 @@ export const accessRules = {
   unchecked: {
     name: 'unchecked-vhost',
     category: 'unknown',
-    find: ({user, vhosts, subject}) =>
+    find: ({vhosts, subject, advice, grantee}) =>
       vhosts.map((vhost) => ({
         objects: [vhostSubject(vhost)],
-        message: `has ${subject} that were not checked, because the user has no permissions in it. ${user === undefined ? 'Grant access in the authorisation backend' : 'An entry without rights is enough'}`,
-        ...(user !== undefined && {command: ['set_permissions', '-p', vhost, '--', user, ...noRights]}),
+        message: `has ${subject} that were not checked, because the user has no permissions in it: ${advice}`,
+        ...(grantee !== undefined && {command: ['set_permissions', '-p', vhost, '--', grantee, ...noRights]}),
       })),
   } satisfies DiagnosticRule<HiddenContents>,
 }
@@ -48,16 +49,24 @@ export async function checkAccess(
   {shovels, checkedVhosts}: {shovels: Snapshot['shovels']; checkedVhosts: ReadonlySet<string>},
 ): Promise<Finding[]> {
   const caller = await session.whoami(client)
-  const user = (await session.isExternal(client)) ? undefined : caller.name
+  const external = (await session.isExternal(client))
+    ? {advice: 'grant access in its authorisation backend'}
+    : undefined
   if (!session.isAdministrator(caller)) {
     const vhosts = vhost === undefined ? await listHiddenVhosts(client, checkedVhosts) : []
-    return runRules([accessRules.unchecked], {user, vhosts, subject: 'queues and shovels'})
+    const cure = external ?? {advice: 'an entry without rights is enough', grantee: caller.name}
+    return runRules([accessRules.unchecked], {vhosts, subject: 'queues and shovels', ...cure})
   }
   const request = vhost === undefined ? permissions.list(client) : permissions.listInVhost(client, vhost)
   const leftovers = (await listIfVisible('permissions', request, [])).filter(isTemporary)
   const vhosts = new Set(shovels.flatMap((shovel) => (shovel.state === 'hidden' && shovel.vhost) || []))
   return [
     ...runRules([accessRules.leftover], leftovers),
-    ...runRules([accessRules.unchecked], {user, vhosts: [...vhosts], subject: 'shovels'}),
+    ...runRules([accessRules.unchecked], {
+      vhosts: [...vhosts],
+      subject: 'shovels',
+      advice: session.noTemporaryEntryReason,
+      ...external,
+    }),
   ]
 }

@@ -72,10 +72,8 @@ export async function declareLink(
   }
   try {
     const guard = await runCheck(client, check)
-    if (options['dry-run']) {
-      await checkLinkLogins(client, {...link, component})
-      return `The ${noun} would be ${outcome}`
-    }
+    await checkLinkLogins(client, {...link, component})
+    if (options['dry-run']) return `The ${noun} would be ${outcome}`
     await parameters.set(client.withGuard(guard), {...link, component}).catch((error) => {
       throw error instanceof ToolError ? explainRejection(kind, link, error) : error
     })

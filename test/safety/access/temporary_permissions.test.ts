@@ -207,7 +207,11 @@ describe('parallel runs of one user', () => {
       })),
     ])
       expect([exitCode, stdout]).toEqual([0, expect.not.stringContaining('temporary')])
-    const stdin = JSON.stringify({permissions: [{user: 'guest', configure: '.*', write: '.*', read: '.*'}]})
+    for (const command of ['doctor', 'dump']) expect((await runOnCall([command])).stdout).not.toContain('rmqctl-trace')
+    const stdin = JSON.stringify({
+      queues: [{name: 'q'}],
+      permissions: [{user: 'guest', configure: '.*', write: '.*', read: '.*'}],
+    })
     expect(await runOnCall(['diff', '-', '--prune', '--exit-code'], {stdin})).toMatchObject({exitCode: 0})
     await expect.poll(() => trace.output()).toContain('hello')
     await trace.stop('SIGINT')

@@ -79,7 +79,7 @@ export class TemporaryPermissions implements AccessProvider {
       await this.#host.shutdown.stopIfTerminating()
       if (user === undefined || !isAddressable(vhost) || this.#isClosed) return 'unavailable'
       this.#used.set(vhost, client)
-      this.#removeHook ??= this.#host.shutdown.addFinalHook(() => this.#release())
+      this.#removeHook ??= this.#host.shutdown.addFinalHook(() => this.#release(this.#entries))
       const entry = getOrCompute(this.#entries, vhost, () => new TemporaryEntry(vhost, user))
       const id = await entry.hold(this.#detach(client, Math.min(client.remainingMs, maxWaitMs) / 1000), rights, mustOwn)
       return id === undefined ? 'lasting' : {id}
@@ -122,17 +122,18 @@ export class TemporaryPermissions implements AccessProvider {
     })
   }
 
-  /** Also waits for earlier calls. */
-  async #release(): Promise<void> {
-    const used = [...this.#used].map(([vhost, client]) => ({vhost, client, entry: this.#entries.get(vhost)}))
+  /** Also waits for earlier calls. @param selected a signal leaves no time to look for leftovers in the others */
+  async #release(selected: ReadonlyMap<string, unknown> = this.#used): Promise<void> {
+    const used = [...this.#used]
+      .filter(([vhost]) => selected.has(vhost))
+      .map(([vhost, client]) => ({vhost, client, entry: this.#entries.get(vhost)}))
     this.#used.clear()
     this.#entries.clear()
-    const users = new Map<HttpClient, Promise<string | undefined>>()
     const release = async ({vhost, client, entry}: (typeof used)[number]) => {
       const detached = this.#detach(client, entry ? timeouts.removal : timeouts.leftoverCheck)
       try {
         // A request may have succeeded only because a killed run has left its entry.
-        const name = entry?.user ?? (await getOrCompute(users, client.unguarded, () => findEligibleUser(detached)))
+        const name = entry?.user ?? (await findEligibleUser(detached))
         if (name !== undefined) await (entry ?? new TemporaryEntry(vhost, name)).release(detached)
       } catch (error) {
         if (error instanceof ToolError && entry?.wasWritten) this.#warnOfLeftover(client, entry, error)

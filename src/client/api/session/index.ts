@@ -80,8 +80,13 @@ export async function describeGrant(client: HttpClient, vhost: string, needs: re
       needs.filter((need) => need.access === access),
     ),
   )
-  return `To grant the permissions that this needs, run: rmqctl ${formatGrantCommand(client, vhost, user.name, patterns)}`
+  const cause = entry ? `Someone has limited user '${user.name}' in this virtual host, perhaps on purpose. ` : ''
+  return `${cause}To grant the permissions that this needs, run: rmqctl ${formatGrantCommand(client, vhost, user.name, patterns)}`
 }
+
+/** Why an internal administrator has no entry in a virtual host. One without rights would also keep its commands out. */
+export const noTemporaryEntryReason =
+  'rmqctl could not set temporary ones, as in a dry run or behind a read-only gateway'
 
 /** More names than this would make a suggested command unreadable. */
 const maxSuggestedNames = 20

@@ -10,6 +10,7 @@ import {
 } from '../../../model/queue_counts.js'
 import type {QueueSnapshot} from '../../snapshot/history.js'
 import {leaderlessProblem} from '../../state/leaderless_queues.js'
+import {toMoveNamePattern} from '../../temporary.js'
 import {
   hasBeenDrainedByPolling,
   hasHadConsumer,
@@ -98,6 +99,9 @@ export const redeliveryLoopRule = healthRule('redelivery-loop', 'stuck', (cluste
     // A consumer that reconnects causes one burst of redeliveries.
     if (!isSustained(listRecentIncreases(stats?.redeliver_details))) return []
     if (redelivered <= 2 * Math.max(firstDelivered, acknowledged)) return []
+    // The shovels of a move with --rate requeue what they have prefetched. An empty queue has no message left to loop.
+    const moveName = toMoveNamePattern(queue)
+    if (queue.messages === 0 || cluster.snapshot.exchanges.some(({name}) => moveName.test(name))) return []
     const counts = `${formatQuantity(redelivered, 'redelivery', 'redeliveries')} and ${formatQuantity(acknowledged, 'acknowledgement')}`
     return {
       ...queueFinding(

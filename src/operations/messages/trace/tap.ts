@@ -9,6 +9,7 @@ import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {createWithoutImport, importTopicBindings} from '../../state/topic_bindings.js'
+import {tapPrefix} from '../../temporary.js'
 
 /** The length limit of a tap, beyond which it drops the oldest copies. */
 const maxLength = 10_000
@@ -56,8 +57,7 @@ export class TapQueue {
 }
 
 /** The name prefix of the taps for which `trace_tail --enable` has turned tracing on, until the last one is deleted. */
-export const autoDisableTapPrefix = 'rmqctl-trace-off-'
-export const tapPrefix = 'rmqctl-trace-'
+export const autoDisableTapPrefix = `${tapPrefix}off-`
 
 /**
  * Makes sure that tracing is on in a virtual host, and enables it if `mayEnable` (--enable) is set.

@@ -10,6 +10,7 @@ import {formatFindingSentence, formatFindings} from '../../../../src/operations/
 import {interruptionRules} from '../../../../src/operations/replace/interrupted.js'
 import type {ChannelSnapshot, QueueSnapshot} from '../../../../src/operations/snapshot/history.js'
 import type {Snapshot} from '../../../../src/operations/snapshot/snapshot.js'
+import {generateMoveName} from '../../../../src/operations/temporary.js'
 import {emptySnapshot} from '../../../helpers/unstaged_findings.js'
 
 const find = (facts: Partial<Snapshot>) => runRules(healthRules, new ClusterView({...emptySnapshot, ...facts}))
@@ -287,6 +288,11 @@ describe('the rules of doctor', () => {
     }
     const findings = find({queues: [queue('a', {messages: 1, consumers: 1, message_stats})]})
     expect(findings).toMatchObject(isLoop ? [{rule: 'redelivery-loop', severity: 'error'}] : [])
+    expect(find({queues: [queue('a', {messages: 0, consumers: 1, message_stats})]})).toEqual([])
+    const moved = queue('a', {messages: 1, consumers: 1, message_stats})
+    const exchanges = [{vhost: moved.vhost, name: generateMoveName(moved), type: 'fanout', arguments: {}}]
+    const rules = find({queues: [moved], exchanges: exchanges as Snapshot['exchanges']}).map(({rule}) => rule)
+    expect(rules).not.toContain('redelivery-loop')
   })
 
   it.each<[string, Partial<QueueSnapshot>, string | undefined]>([
