@@ -1,12 +1,13 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 
-import {afterAll, beforeAll, describe, expect, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {stopAndRestartVhost} from '../helpers/live/access_fixture.js'
+import {drainQueue} from '../helpers/live/queue_messages.js'
 import {getSharedCluster} from '../helpers/live/shared_cluster.js'
-import {runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {asRmqctl, runRabbitmqctl, runRmqctl, runRmqctlInNewProcess} from '../helpers/live/tools.js'
 
 const vhost = 'acl v/"1"'
 const v = encodeURIComponent(vhost)
@@ -70,4 +71,22 @@ describe('trace_on and trace_off', () => {
     }
     expect(await traced()).toEqual(before)
   })
+})
+
+it('twelve runs of an administrator without an entry succeed on different nodes, and leave none', async () => {
+  await callApi(one, 'PUT', '/users/oncall', {password: 's3cret', tags: 'administrator'})
+  onTestFinished(async () => void (await callApi(one, 'DELETE', '/users/oncall')))
+  await callApi(one, 'PUT', `/queues/${v}/jobs`, {durable: true})
+  const env = {RMQCTL_USERNAME: 'oncall', RMQCTL_PASSWORD: 's3cret'}
+  const publish = (id: string) => {
+    const node = [one, two, three][Number(id) % 3] as Broker
+    return runRmqctlInNewProcess(node, ['publish_message', ...inVhost, '--routing-key', 'jobs', id], {...asRmqctl, env})
+  }
+  const ids = Array.from({length: 36}, (_, id) => `${id}`)
+  for (let start = 0; start < ids.length; start += 12) {
+    const outcomes = await Promise.all(ids.slice(start, start + 12).map(publish))
+    expect(outcomes.filter(({exitCode}) => exitCode !== 0)).toEqual([])
+    expect((await callApi(one, 'GET', '/users/oncall/permissions')).body).toEqual([])
+  }
+  expect((await drainQueue(one, vhost, 'jobs')).sort()).toEqual(ids.sort())
 })

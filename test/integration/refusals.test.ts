@@ -75,15 +75,16 @@ describe('the advice after a refusal', () => {
     expect((await rmqctl('declare_queue', 'other')).stderr).toMatch(/set_permissions .*\n$/)
   })
 
-  it('tells a missing virtual host in a shovel URI from a missing permission', async () => {
+  it('names a missing virtual host in a shovel URI, whereas a missing permission is no obstacle', async () => {
     const other = `${vhost}-other`
     const value = {'src-uri': `amqp:///${other}`, 'src-queue': 'a', 'dest-uri': `amqp:///${vhost}`, 'dest-queue': 'b'}
     const declare = async () => (await rmqctl('set_parameter', 'shovel', 's', JSON.stringify(value))).stderr
     expect(await declare()).toMatch(/may not connect to vhost .*\nVirtual host 'refusals-other' does not exist\.\n$/s)
     await send('PUT', `/vhosts/${other}`, {})
     await send('DELETE', `/permissions/${other}/guest`)
-    const stderr = await declare().finally(() => send('DELETE', `/vhosts/${other}`))
-    expect(stderr).toContain(`set_permissions -p ${other} guest`)
+    const stderr = await declare()
+    await send('DELETE', `/parameters/shovel/${vhost}/s`).finally(() => send('DELETE', `/vhosts/${other}`))
+    expect(stderr).toBe('')
   })
 })
 

@@ -76,7 +76,7 @@ export async function assertNotHidden(client: HttpClient, name: string): Promise
 }
 
 /** Creates the error (77) for a virtual host that exists, but in which the user has no permissions. */
-export const noAccessError = (client: HttpClient, username: string, name: string) =>
+const noAccessError = (client: HttpClient, username: string, name: string) =>
   new MissingPermission(client.url, name, `user '${username}' has no access to virtual host '${name}'.`)
 
 /**
