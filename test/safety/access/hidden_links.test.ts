@@ -111,7 +111,7 @@ describe('an administrator without an entry', () => {
     expect(await runEverywhere(['shovel_status'], {on, env})).toMatchObject({exitCode: 3, stderr})
     expect(await runDoctor({on, env})).toMatchObject({exitCode: 0, findings: [{rule: 'unchecked-vhost'}]})
     expect(await runOnCall(['get_messages', 'q'], {on, env})).toMatchObject({exitCode: isAttempted ? 77 : 0})
-    expect(await runDoctor({on}, '--dry-run')).toMatchObject({findings: [{rule: 'unchecked-vhost', command: ''}]})
+    expect(await runDoctor({on}, '--dry-run')).toMatchObject({findings: [{rule: 'unchecked-vhost', command: null}]})
     expect(attemptCount > 0).toBe(isAttempted)
   })
 })
