@@ -145,6 +145,7 @@ describe('a link that logs in as an administrator without an entry', () => {
 
     await runSuggestion(broker, {command: `${/run: (rmqctl .*)/.exec(refusals[0]?.stderr ?? '')?.[1]}`}, onCallEnv)
     await fillQueue(broker, vhost, 'q', 1)
+    await send('PUT', `/queues/${segment}/out`, {durable: true})
     expect(await setShovel(uri)).toMatchObject({exitCode: 0})
     await expect.poll(() => drainQueue(broker, vhost, 'out'), {timeout: 20_000}).toEqual(['0'])
   })
