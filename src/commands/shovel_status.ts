@@ -17,7 +17,7 @@ export default class ShovelStatus extends StatusCommand<typeof ShovelStatus> {
   static override examples = ['<%= config.bin %> <%= command.id %> --json']
   static override section = 'Shovel plugin'
   static override guides = ['shovel']
-  static override access = 'the administrator tag, or the monitoring tag and access to the virtual hosts of the shovels'
+  static override access = 'the monitoring tag and access to the virtual hosts of the shovels'
   static override strict = false
   static override flags = {...vhost, ...everyVhostFlag}
   static override defaultFormatter = 'table' as const

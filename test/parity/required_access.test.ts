@@ -165,8 +165,6 @@ const lines: [tag: Tag, grant: Grant | undefined, lines: string[][]][] = [
       ['diagnostics', 'log_location'],
       ['diagnostics', 'memory_breakdown'],
       ['list_node_auth_attempt_stats'],
-      ['federation_status'],
-      ['shovel_status'],
       ['plugins', 'is_enabled', 'rabbitmq_management'],
       ['plugins', 'list'],
       ['status'],
@@ -174,6 +172,7 @@ const lines: [tag: Tag, grant: Grant | undefined, lines: string[][]][] = [
       ['upgrade', 'await_online_synchronized_mirror'],
     ],
   ],
+  ['monitoring', 'none', [withVhost('federation_status'), withVhost('shovel_status')]],
   [
     'administrator',
     undefined,

@@ -334,9 +334,9 @@ describe('permissions', () => {
   for (const [tags, code] of [
     ['management', 77],
     ['policymaker', 77],
-    ['monitoring', 0],
+    ['monitoring', 3],
   ] as const) {
-    it(`${tags}: shovel_status and federation_status exit with ${code}`, async () => {
+    it(`${tags}, in no virtual host: shovel_status and federation_status exit with ${code}`, async () => {
       await put(`/users/${user}`, {password: 's3cret', tags})
       for (const command of ['shovel_status', 'federation_status']) {
         expect((await runRmqctl(broker, [command], {env})).exitCode).toBe(code)

@@ -232,20 +232,20 @@ describe('known differences', () => {
     }
     expect((await runRabbitmqctl(broker, ['purge_queue', ...inVhost, 'exclusive'])).exitCode).toBe(0)
   })
+})
 
-  for (const command of ['purge_queue', 'delete_queue']) {
-    it(`${command} names the missing permission on the virtual host, under the name rmqctl`, async () => {
-      const path = `/permissions/${segment}/guest`
-      await callApi(broker, 'DELETE', path)
-      onTestFinished(() => sendRequest(broker, 'PUT', path, {configure: '.*', write: '.*', read: '.*'}))
-      const before = await callApi(broker, 'GET', `/queues/${segment}?columns=name`)
-      const {exitCode, stderr} = await runRmqctl(broker, [command, ...inVhost, 'classic full'], asRmqctl)
-      expect(exitCode).toBe(77)
-      const advice = stderr.match(/set_permissions (-p .*)\n/)?.[1]
-      expect(advice).toBe(`-p 'tpc a/b "c"' guest '.*' '.*' '.*'`)
-      expect(await callApi(broker, 'GET', `/queues/${segment}?columns=name`)).toEqual(before)
-    })
-  }
+describe('an administrator without permissions in the virtual host', () => {
+  it.each(['purge_queue', 'delete_queue'])('can run %s under the name rmqctl, as with rabbitmqctl', async (command) => {
+    const path = `/permissions/${segment}/guest`
+    onTestFinished(() => sendRequest(broker, 'PUT', path, {configure: '.*', write: '.*', read: '.*'}))
+    const args = [command, ...inVhost, 'classic full']
+    await prepareQueues()
+    const {stdout} = await runRabbitmqctl(broker, args)
+    await prepareQueues()
+    await callApi(broker, 'DELETE', path)
+    expect(await runRmqctl(broker, args, asRmqctl)).toMatchObject({exitCode: 0, stdout})
+    expect(await callApi(broker, 'GET', path)).toMatchObject({status: 404})
+  })
 })
 
 /** Invalid command lines, of which only the error is compared. */
