@@ -88,9 +88,7 @@ export async function listVerbatim(client: HttpClient, vhost?: string): Promise<
   const fetchStatuses = () => listIn(vhost, (name) => listStatuses(client, name))
   let statuses = await fetchStatuses()
   if (!session.isAdministrator(await session.whoami(client))) return {statuses, hiddenVhosts: []}
-  const definedIn = [
-    ...new Set((await listIn(vhost, (name) => listDefined(client, name))).map((shovel) => shovel.vhost)),
-  ]
+  const definedIn = [...new Set((await listDefined(client, vhost)).map((shovel) => shovel.vhost))]
   const reveal = (name: string) =>
     client
       .holdAccess(name, {rights: 'none', maxWaitMs: Math.min(maxGrantWaitMs, client.remainingMs / 2)})
@@ -141,10 +139,12 @@ export async function list(client: HttpClient, vhost?: string): Promise<ShovelLi
  * @throws HttpError (77) without the policymaker tag
  */
 export const listDefined = (client: HttpClient, vhost?: string): Promise<ShovelRef[]> =>
-  client.list<ShovelRef>(
-    `/parameters${toListPath('shovel', vhost)}`,
-    {columns: 'vhost,name'},
-    {vhost: 'string', name: 'string'},
+  listIn(vhost, (name) =>
+    client.list<ShovelRef>(
+      `/parameters${toListPath('shovel', name)}`,
+      {columns: 'vhost,name'},
+      {vhost: 'string', name: 'string'},
+    ),
   )
 
 type ShovelRef = Required<Pick<Shovel, 'vhost' | 'name'>>
