@@ -18,8 +18,8 @@ export const exitCodes = {
   closedPipe: 141,
 } as const
 
-/** The exit codes of rabbitmqadmin, which does not distinguish between kinds of failure. */
-export const rabbitmqadminExitCodes = {failure: 1, badOption: 2} as const
+/** The exit codes of rabbitmqadmin, which does not distinguish between kinds of failure, and one for an incomplete list. */
+export const rabbitmqadminExitCodes = {failure: 1, badOption: 2, partial: exitCodes.partial} as const
 
 /** The exit codes of `--formatter nagios`, the only formatter that changes them. */
 export const nagiosExitCodes = {OK: 0, WARNING: 1, CRITICAL: 2, UNKNOWN: 3} as const

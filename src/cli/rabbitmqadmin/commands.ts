@@ -3,6 +3,7 @@ import * as nodes from '../../client/api/nodes/index.js'
 import {type Parameter, put as putParameter} from '../../client/api/parameters.js'
 import {omitInUse} from '../../client/api/permissions/index.js'
 import * as queues from '../../client/api/queues/index.js'
+import {listHiddenVhosts} from '../../client/api/session/access.js'
 import {queueTotalsOnly} from '../../client/api/statistics.js'
 import {assertSupported} from '../../client/api/versions.js'
 import * as vhosts from '../../client/api/vhosts/index.js'
@@ -12,9 +13,10 @@ import {withNullsAsText} from '../../client/table_values.js'
 import {type JsonObject, omitFields} from '../../lib/json.js'
 import {listItemFeatures} from '../../model/required_features.js'
 import {reportIfInterrupted} from '../../operations/state/topic_bindings.js'
+import {assertComplete} from '../lists/all_vhosts.js'
 import {type AdminRequestBody, expandPathTemplate, parseArgs, withQueueType} from './args.js'
 import {exportDefinitions, importDefinitions} from './definitions.js'
-import {AdminUsageError} from './errors.js'
+import {AdminUsageError, IncompleteListError} from './errors.js'
 import {formatAdminList, validateFormat} from './formats.js'
 import {getMessages, publishMessage} from './messages.js'
 import {type CommandSyntax, changesByVerb, type ListingSpec, listingsByVerb} from './resources.js'
@@ -43,7 +45,7 @@ async function printObjects(
 ): Promise<void> {
   const resources = listingsByVerb[verb]
   if (!Object.hasOwn(resources, noun)) throw new AdminUsageError(`Don't know how to ${verb} ${noun || 'nothing'}`)
-  const {isVhostScoped, json, columns: defaultColumns = []} = resources[noun] as ListingSpec
+  const {isVhostScoped, needsEntry, json, columns: defaultColumns = []} = resources[noun] as ListingSpec
   const {settings} = session
   const format = validateFormat(settings.format)
   const printsAllColumns = settings.hasDepth || format.includes('json')
@@ -55,13 +57,20 @@ async function printObjects(
   }
   const resource = `/${noun.replaceAll('_', '-')}`
   const listPath = isVhostScoped && settings.vhost ? resource + path`/${settings.vhost}` : resource
-  const items = await session.send(withQuery(listPath, query), async (client) => {
+  const fetchItems = async (client: HttpClient) => {
     if (verb === 'show') return [await client.get<JsonObject>(listPath, query)]
     if (noun === 'permissions') return listPermissions(client, query)
     const totalsOnly = noun === 'queues' && (await getTotalsOnlyQuery(client, columns, settings.sort))
     return client.list<JsonObject>(listPath, {...query, ...totalsOnly})
-  })
+  }
+  const [items, hidden] = await session.send(withQuery(listPath, query), (client) =>
+    Promise.all([fetchItems(client), needsEntry && listPath === resource ? listHiddenVhosts(client) : []]),
+  )
   session.context.io.print(await formatAdminList(items.map(withNullsAsText), format, {...settings, columns, json}))
+  const omitted = hidden.filter((name) => !settings.vhost || name === settings.vhost)
+  await assertComplete(session.client, omitted).catch(({message}: Error) => {
+    throw new IncompleteListError(message)
+  })
 }
 
 /** The columns are selected here, because a temporary entry can be told only by its patterns. */

@@ -35,6 +35,11 @@ export class AdminFlagError extends AdminUsageError {
   }
 }
 
+/** A printed list omits virtual hosts. */
+export class IncompleteListError extends AdminCommandError {
+  override readonly exitCode = exitCodes.partial
+}
+
 /** Returns a `catch` handler that rethrows a file system error as an `AdminCommandError`. */
 export const throwFileError =
   (file: string, action: 'read' | 'written') =>

@@ -93,6 +93,8 @@ export const getSyntax: CommandSyntax = {
 export interface ListingSpec {
   /** Whether --vhost limits the list to one virtual host, as for queues. Otherwise the flag is ignored, as for users. */
   isVhostScoped?: boolean
+  /** Whether the API omits the virtual hosts in which a monitoring user has no entry. */
+  needsEntry?: boolean
   /** The default columns. If omitted, all columns are printed. */
   columns?: readonly string[]
   /** Columns that are printed as JSON instead of being flattened. */
@@ -103,16 +105,16 @@ const listableResources: Readonly<Record<string, ListingSpec>> = {
   connections: {columns: ['name', 'user', 'channels']},
   channels: {columns: ['name', 'user']},
   consumers: {isVhostScoped: true},
-  exchanges: {isVhostScoped: true, columns: ['name', 'type']},
-  queues: {isVhostScoped: true, columns: ['name', 'messages']},
-  bindings: {isVhostScoped: true, columns: ['source', 'destination', 'routing_key']},
+  exchanges: {isVhostScoped: true, needsEntry: true, columns: ['name', 'type']},
+  queues: {isVhostScoped: true, needsEntry: true, columns: ['name', 'messages']},
+  bindings: {isVhostScoped: true, needsEntry: true, columns: ['source', 'destination', 'routing_key']},
   users: {},
   vhosts: {columns: ['name', 'messages']},
   permissions: {},
   nodes: {columns: ['name', 'type', 'mem_used']},
-  parameters: {json: ['value']},
-  policies: {json: ['definition']},
-  operator_policies: {json: ['definition']},
+  parameters: {needsEntry: true, json: ['value']},
+  policies: {needsEntry: true, json: ['definition']},
+  operator_policies: {needsEntry: true, json: ['definition']},
   vhost_limits: {json: ['value']},
 }
 

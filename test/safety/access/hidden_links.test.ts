@@ -198,3 +198,22 @@ it('a monitoring user is told that a virtual host is omitted, until the suggeste
   for (const args of lists) expect(await runEverywhere(args), args[0]).toMatchObject({exitCode: 0, stderr: ''})
   expect((await runDoctor()).findings).toEqual([])
 })
+
+it('a monitoring user is told so under the name rabbitmqadmin too, for the lists that the API filters', async () => {
+  await send('PUT', '/users/oncall', {password: 's3cret', tags: 'monitoring,policymaker'})
+  const link = createToolLink('rabbitmqadmin')
+  const list = (...args: string[]) => runEverywhere(['list', ...args], {link})
+  const incomplete = {exitCode: 3, stderr: expect.stringContaining(`'${vhost}'`)}
+  const complete = {exitCode: 0, stderr: ''}
+  const filtered = ['queues', 'exchanges', 'bindings', 'parameters', 'policies', 'operator_policies']
+  for (const noun of filtered) expect(await list(noun), noun).toMatchObject(incomplete)
+  expect((await list('exchanges')).stdout).toContain('amq.direct')
+  expect(await list('policies', '-V', vhost)).toMatchObject(incomplete)
+  for (const noun of filtered) expect(await list(noun, '-V', '/'), noun).toMatchObject(complete)
+  for (const noun of ['consumers', 'connections', 'vhosts', 'vhost_limits'])
+    expect(await list(noun), noun).toMatchObject(complete)
+
+  for (const {name} of await send('GET', '/vhosts'))
+    await send('PUT', `/permissions/${encodeURIComponent(name)}/oncall`, noRights)
+  for (const noun of filtered) expect(await list(noun), noun).toMatchObject(complete)
+})

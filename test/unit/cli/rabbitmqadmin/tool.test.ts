@@ -75,9 +75,10 @@ describe('rabbitmqadmin connects', () => {
     writeFileSync(join(directory, '.rabbitmqadmin.conf'), `[default]\nport = ${port}\nusername = bob\nvhost = x\n`)
     await admin(['list', 'exchanges', 'name'], env)
     rmSync(join(directory, '.rabbitmqadmin.conf'))
-    expect(requests).toEqual([
-      'GET /api/exchanges?columns=name guest:guest',
+    expect(requests.toSorted()).toEqual([
       'GET /api/exchanges/x?columns=name bob:guest',
+      'GET /api/exchanges?columns=name guest:guest',
+      'GET /api/whoami guest:guest',
     ])
   })
 
