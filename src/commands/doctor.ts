@@ -9,6 +9,7 @@ import {connect} from '../config/connect.js'
 import {resolveSettings, type Settings} from '../config/resolve.js'
 import {groupBy} from '../lib/collections.js'
 import {TooLarge, ToolError} from '../lib/errors.js'
+import {omitLoginArgs} from '../lib/login_args.js'
 import {prefetch} from '../lib/parallel.js'
 import {pluralize} from '../lib/text.js'
 import {accessRules, checkAccess} from '../operations/diagnostics/access.js'
@@ -163,14 +164,18 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
         parts.map((part) => part.findings),
         [interruptionRules.temporaryPolicy, ...healthRules],
       )
-      const isPartial = access.some(({rule}) => rule === accessRules.unchecked.name)
+      const unchecked = access.filter(({rule}) => rule === accessRules.unchecked.name)
+      const entries = access.filter(({rule}) => rule === accessRules.leftover.name)
       return {
         // The leftovers of an interrupted run may be the cause of the other findings, so they come first.
-        findings: prependCommandFlags([...interrupted, ...findings, ...access], this.connectionArgs),
+        findings: [
+          ...prependCommandFlags([...interrupted, ...findings, ...entries], this.connectionArgs),
+          ...prependCommandFlags(unchecked, omitLoginArgs(this.connectionArgs)),
+        ],
         hidden: [
           ...new Set([
             ...parts.flatMap(({hidden}) => hidden),
-            ...(isPartial ? ['virtual hosts without permissions'] : []),
+            ...(unchecked.length > 0 ? ['virtual hosts without permissions'] : []),
           ]),
         ].sort(),
       }

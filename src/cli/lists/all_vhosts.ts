@@ -79,7 +79,7 @@ export async function describeCure(client: HttpClient, vhost: string): Promise<s
   const user = await session.whoami(client)
   if (await session.isExternal(client)) return session.describeGrant(client, vhost)
   if (session.isAdministrator(user)) return `${session.noTemporaryEntryReason}.`
-  return `An entry without rights is enough. To set one as an administrator, run: rmqctl ${session.formatGrantCommand(client, vhost, user.name, noRights)}`
+  return `An entry without rights is enough. To set one as an administrator, run: rmqctl ${session.formatGrantCommand(client, vhost, user, noRights)}`
 }
 
 /** Lists the items of one virtual host at a time, and records the virtual hosts to which the broker denies access. */

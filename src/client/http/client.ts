@@ -1,5 +1,6 @@
 import {HttpError, isTransient, ToolError} from '../../lib/errors.js'
 import {parse, stringify} from '../../lib/json.js'
+import {omitLoginArgs} from '../../lib/login_args.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import type {Credentials} from './auth.js'
 import type {ChangeTracker} from './changes.js'
@@ -153,8 +154,9 @@ export class HttpClient {
   }
 
   /** Formats a command for a message to suggest, adding the options that select this cluster, such as `--profile`. */
-  formatCommand([name = '', ...args]: readonly string[]): string {
-    return shellJoin([name, ...(this.#failover.current.target.connectionArgs ?? []), ...args])
+  formatCommand([name = '', ...args]: readonly string[], {isForAnotherUser = false} = {}): string {
+    const {connectionArgs = []} = this.#failover.current.target
+    return shellJoin([name, ...(isForAnotherUser ? omitLoginArgs(connectionArgs) : connectionArgs), ...args])
   }
 
   /** Whether more than one URL is configured, even if `forNode` has restricted this client to one. */

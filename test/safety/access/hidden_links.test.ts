@@ -217,3 +217,22 @@ it('a monitoring user is told so under the name rabbitmqadmin too, for the lists
     await send('PUT', `/permissions/${encodeURIComponent(name)}/oncall`, noRights)
   for (const noun of filtered) expect(await list(noun), noun).toMatchObject(complete)
 })
+
+it('the cure for a monitoring user names the broker, but not the login, so that an administrator can run it', async () => {
+  await send('PUT', '/users/oncall', {password: 's3cret', tags: 'monitoring'})
+  const run = (...args: string[]) =>
+    runEverywhere([...args, '--url', broker.url, '--username', 'oncall', '--password', 's3cret'])
+  const findCommand = async (...args: string[]) => /run: (rmqctl .*)/.exec((await run(...args)).stderr)?.[1] ?? ''
+  const {findings} = JSON.parse((await run('doctor', '--json')).stdout)
+  const commands = [
+    findings.find(({command}: {command?: string}) => command?.includes(vhost)).command,
+    await findCommand('list_queues', '-p', vhost),
+    await findCommand('list_queues', '--all-vhosts', '--where', `vhost=${vhost}`),
+  ]
+  for (const command of commands) {
+    expect(command).toContain(`--url ${broker.url}`)
+    await runSuggestion(broker, {command})
+    expect(await listEntries()).toHaveLength(1)
+    await send('DELETE', entryPath)
+  }
+})

@@ -1,5 +1,4 @@
 import {HttpError, ignoreStatus, ToolError} from '../../../lib/errors.js'
-import {shellJoin} from '../../../lib/shell_quote.js'
 import {findClosestMatch} from '../../../lib/suggestion.js'
 import type {Exchange} from '../../../model/topology.js'
 import {ExchangeNotFound, ignoreNotFound} from '../../broker_errors.js'
@@ -129,8 +128,7 @@ export async function declareWith(
     await deletionMarks.clear(client, (mark) => mark.vhost === vhost && mark.name === name)
   } catch (error) {
     if (!HttpError.is(error, 401, 403)) throw error
-    // The connection options would make the administrator log in as this user.
-    const command = shellJoin(deletionMarks.toClearCommandArgs({vhost, name}))
+    const command = client.formatCommand(deletionMarks.toClearCommandArgs({vhost, name}), {isForAnotherUser: true})
     throw new ToolError(
       `the broker did not create exchange '${name}', probably because its deletion was interrupted. As an administrator, run: rmqctl ${command}`,
       'noPermission',

@@ -72,7 +72,7 @@ export async function describeGrant(client: HttpClient, vhost: string, needs: re
   if (await isExternal(client))
     return `Give user '${user.name}' permissions in vhost '${vhost}' in its authorisation backend, such as OAuth 2 scopes or LDAP.`
   if (!isAdministrator(user))
-    return `To grant all permissions in the virtual host as an administrator, run: rmqctl ${formatGrantCommand(client, vhost, user.name)}`
+    return `To grant all permissions in the virtual host as an administrator, run: rmqctl ${formatGrantCommand(client, vhost, user)}`
   const entry = await findLasting(client, vhost, user.name).catch(ignoreError(ToolError))
   const patterns = accessKinds.map((access) =>
     extendPattern(
@@ -81,7 +81,7 @@ export async function describeGrant(client: HttpClient, vhost: string, needs: re
     ),
   )
   const cause = entry ? `Someone has limited user '${user.name}' in this virtual host, perhaps on purpose. ` : ''
-  return `${cause}To grant the permissions that this needs, run: rmqctl ${formatGrantCommand(client, vhost, user.name, patterns)}`
+  return `${cause}To grant the permissions that this needs, run: rmqctl ${formatGrantCommand(client, vhost, user, patterns)}`
 }
 
 /** Why an internal administrator has no entry in a virtual host. One without rights would also keep its commands out. */
@@ -98,13 +98,16 @@ function extendPattern(current: string, needs: readonly Need[]): string {
   return [...new Set(alternatives)].filter(Boolean).join('|') || '^$'
 }
 
-/** Formats the command that sets a user's permissions in a virtual host, without the leading `rmqctl`. */
+/** Formats the command that sets the current user's permissions in a virtual host, without the leading `rmqctl`. */
 export const formatGrantCommand = (
   client: HttpClient,
   vhost: string,
-  username: string,
+  user: CurrentUser,
   patterns = ['.*', '.*', '.*'],
-): string => client.formatCommand(['set_permissions', '-p', vhost, username, ...patterns])
+): string =>
+  client.formatCommand(['set_permissions', '-p', vhost, user.name, ...patterns], {
+    isForAnotherUser: !isAdministrator(user),
+  })
 
 /**
  * Throws InvalidName (65) for a name with a newline. For some requests the API acts as an AMQP client and strips

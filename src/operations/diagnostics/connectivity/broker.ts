@@ -175,7 +175,7 @@ async function checkVhost(client: HttpClient, {vhost, hasVhost}: Settings, user:
     if (!hasVhost) return okResult('vhost', `the user cannot access ${name}`, 'choose another one with --vhost')
     if (session.canMonitor(user))
       return failedResult('vhost', `virtual host ${name} does not exist`, 'check --vhost, or run add_vhost')
-    const advice = `check --vhost, or ask an administrator to run ${session.formatGrantCommand(client, vhost, user.name)}`
+    const advice = `check --vhost, or ask an administrator to run ${session.formatGrantCommand(client, vhost, user)}`
     const detail = `virtual host ${name} does not exist, or the user has no access to it`
     return {...failedResult('vhost', detail, advice), isAccessDenied: true}
   }
