@@ -32,6 +32,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/definitions/needless_refusals': ['3.13.7', '4.2.5', '4.3'],
   'safety/definitions/null_arguments': ['3.13.7', '4.2.5', '4.3'],
   'safety/definitions/policy_data_loss': ['3.13.7', '4.2.5', '4.3'],
+  'safety/definitions/policy_ties': ['3.13.7', '4.2.5', '4.3'],
   'safety/definitions/provisioning': ['3.10.8', '4.2.5', '4.3'],
   'safety/definitions/provisioning_guide': ['4.2.5'],
   'safety/definitions/provisioning_properties.slow': ['4.2.5'],

@@ -336,6 +336,8 @@ const capabilities = {
    * `x-queue-type` when a client declares a queue without a type.
    */
   ignoredUndefinedQueueType: {since: ['4.1.8', '4.2.3'], source: 'rabbit_amqqueue.erl'},
+  /** A list of queues has their operator policies without the statistics. */
+  listedOperatorPolicy: {since: '4.2.5', source: 'seen on 3.13.7 and 4.2.5'},
   /** A passive declare needs a permission on its queue or exchange. */
   authorizedPassiveDeclares: {since: '4.2.6', source: 'rabbit_channel.erl'},
   /** Any permission suffices for a passive declare, not only `configure`. */

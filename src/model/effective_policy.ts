@@ -5,12 +5,13 @@ import type {Json, JsonObject} from '../lib/json.js'
 import {compileBytePatterns} from './byte_pattern.js'
 import {type Capability, supports} from './capabilities.js'
 import type {NamedPolicy, Policy} from './policy.js'
+import type {Queue} from './queue.js'
 import {mqttQos0Type} from './queue_counts.js'
 
 /** What policies are matched against: an exchange name, or a queue name and type. The object need not exist. */
 export type PolicyTarget = ({queue: string; type: string} | {exchange: string}) & {
-  /** The policy that the broker reports for the object. It is preferred if several of equal priority match. */
-  reported?: string | null | undefined
+  /** The policies that the broker reports for the object. They decide among policies of equal priority. */
+  reported?: Pick<Queue, 'policy' | 'operator_policy'>
 }
 
 /** The policies of one virtual host, and the RabbitMQ version, such as `4.0.5`, whose matching rules apply. */
@@ -18,7 +19,11 @@ export interface PolicyRules {
   policies: readonly NamedPolicy[]
   operatorPolicies: readonly NamedPolicy[]
   version: string
+  /** If these rules are predicted, the broker's rules, under which it has chosen the policies that it reports. */
+  current?: PolicyRules
 }
+
+type PolicyList = 'policies' | 'operatorPolicies'
 
 export interface EffectivePolicy {
   policy: NamedPolicy | undefined
@@ -29,7 +34,7 @@ export interface EffectivePolicy {
 
 /**
  * Determines the policy and operator policy that the broker applies to a queue or an exchange, and their merged definition.
- * If policies of equal priority match, returns the first result of `resolvePossiblePolicies`.
+ * If `target.reported` does not decide a tie, returns the first result of `resolvePossiblePolicies`.
  *
  * @throws ToolError (65) if the result depends on a pattern that cannot be evaluated
  * @see https://www.rabbitmq.com/docs/policies
@@ -42,8 +47,7 @@ export function resolveEffectivePolicy(target: PolicyTarget, rules: PolicyRules)
 
 /** Finds a policy or operator policy that might apply, but whose pattern is unsupported or too slow to match. */
 export const findUnknownPolicy = (target: PolicyTarget, rules: PolicyRules): NamedPolicy | undefined =>
-  findCandidates(rules.policies, target, rules.version, 0).unknown[0] ??
-  findCandidates(rules.operatorPolicies, target, rules.version, 0).unknown[0]
+  findCandidates(rules, 'policies', target).unknown[0] ?? findCandidates(rules, 'operatorPolicies', target).unknown[0]
 
 /**
  * Bounds the cost of the risk analysis, which must assume that any policy with an unknown pattern may apply, and
@@ -53,18 +57,18 @@ const maxUnknownPolicies = 5
 
 /**
  * Returns every combination of policy and operator policy that the broker may apply. There are several if policies of
- * equal priority match, among which the broker's choice is undefined, or if a pattern cannot be evaluated.
+ * equal priority match and the broker has not reported its choice among them, or if a pattern cannot be evaluated.
  *
  * @throws ToolError (65) if more than five patterns of possible policies, or of operator policies, cannot be evaluated
  */
 export function resolvePossiblePolicies(target: PolicyTarget, rules: PolicyRules): EffectivePolicy[] {
-  const listCandidates = (policies: readonly NamedPolicy[]) => {
-    const {candidates, unknown} = findCandidates(policies, target, rules.version, maxUnknownPolicies)
+  const listCandidates = (list: PolicyList) => {
+    const {candidates, unknown} = findCandidates(rules, list, target, maxUnknownPolicies)
     if (unknown.length > maxUnknownPolicies) throw unknownPatternError(unknown[0] as NamedPolicy)
     return candidates.length > unknown.length ? candidates : [...candidates, undefined]
   }
-  const operatorCandidates = listCandidates(rules.operatorPolicies)
-  return listCandidates(rules.policies).flatMap((policy) =>
+  const operatorCandidates = listCandidates('operatorPolicies')
+  return listCandidates('policies').flatMap((policy) =>
     operatorCandidates.map((operatorPolicy) => combinePolicies(policy, operatorPolicy)),
   )
 }
@@ -98,22 +102,41 @@ export function listMatching(policies: readonly NamedPolicy[], target: PolicyTar
   })
 }
 
-/** `unknown` lists the candidates whose pattern cannot be evaluated. The search stops once it exceeds `maxUnknown`. */
-function findCandidates(policies: readonly NamedPolicy[], target: PolicyTarget, version: string, maxUnknown: number) {
-  const {sorted, match} = compilePolicies(policies)
+interface Candidates {
+  candidates: NamedPolicy[]
+  /** The candidates whose pattern cannot be evaluated. */
+  unknown: NamedPolicy[]
+}
+
+/**
+ * The broker breaks a tie by the order of a hash table, so names do not predict the winner. It stays when the
+ * definitions change or a loser leaves (seen on 3.13.7, 4.2.5 and 4.3.6).
+ */
+function findCandidates(rules: PolicyRules, list: PolicyList, target: PolicyTarget, maxUnknown = 0): Candidates {
+  const found = findHighest(rules, list, target, maxUnknown)
+  const reported = target.reported?.[list === 'policies' ? 'policy' : 'operator_policy']
+  const winner = found.candidates.find(({name}) => name === reported)
+  if (!winner || found.candidates.length === 1 || found.unknown.length > 0) return found
+  const {candidates: tied} = findHighest(rules.current ?? rules, list, target, maxUnknown)
+  const wasTied = ({name, priority}: NamedPolicy) => tied.some((old) => old.name === name && old.priority === priority)
+  return found.candidates.every(wasTied) ? {candidates: [winner], unknown: []} : found
+}
+
+/** Finds the matching policies of the highest priority. The search stops once `unknown` exceeds `maxUnknown`. */
+function findHighest(rules: PolicyRules, list: PolicyList, target: PolicyTarget, maxUnknown: number): Candidates {
+  const {sorted, match} = compilePolicies(rules[list])
   const isMatch = match(nameOf(target))
   const candidates: NamedPolicy[] = []
   const unknown: NamedPolicy[] = []
   let minPriority = Number.NEGATIVE_INFINITY
   for (const [index, policy] of sorted.entries()) {
     if (Number(policy.priority) < minPriority || unknown.length > maxUnknown) break
-    if (isMatch(index) === false || !isApplicable(target, policy, version)) continue
+    if (isMatch(index) === false || !isApplicable(target, policy, rules.version)) continue
     candidates.push(policy)
     if (isMatch(index)) minPriority = Number(policy.priority)
     else unknown.push(policy)
   }
-  const isReported = ({name}: NamedPolicy) => Number(name === target.reported)
-  return {candidates: candidates.sort((a, b) => isReported(b) - isReported(a)), unknown}
+  return {candidates, unknown}
 }
 
 const nameOf = (target: PolicyTarget) => ('queue' in target ? target.queue : target.exchange)
@@ -162,15 +185,15 @@ export type PolicyBlocker = {setting: string} | {policy: NamedPolicy}
  */
 export function findPolicyBlocker(
   policy: NamedPolicy,
-  queue: {name: string; type: string; policy?: PolicyTarget['reported']},
+  queue: Pick<Queue, 'name' | 'type' | 'policy'>,
   rules: PolicyRules,
 ): PolicyBlocker | undefined {
-  const target = {queue: queue.name, type: queue.type, reported: queue.policy}
+  const target = {queue: queue.name, type: queue.type, reported: queue}
   const {indexes, match} = compilePolicies(rules.policies)
   if (!matchesApplyTo(target, policy) || !match(queue.name)(indexes.get(policy) ?? -1)) return undefined
   const [setting] = findUnsupportedSettings(policy, queue.type, rules.version)
   if (setting !== undefined) return {setting}
-  const {candidates, unknown} = findCandidates(rules.policies, target, rules.version, 0)
+  const {candidates, unknown} = findCandidates(rules, 'policies', target)
   const effective = unknown.length === 0 && candidates[0]
   return effective && effective !== policy ? {policy: effective} : undefined
 }

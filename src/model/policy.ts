@@ -38,6 +38,10 @@ const mirrorSettings = new Set([
 export const federates = (definition: JsonObject): boolean =>
   Object.keys(definition).some((key) => key.startsWith('federation-upstream'))
 
+/** Whether the definition of a policy has a key for exchanges, including those of the sharding plugin. */
+export const affectsExchanges = (definition: JsonObject): boolean =>
+  ['alternate-exchange', 'shards-per-node', 'routing-key'].some((key) => key in definition) || federates(definition)
+
 /** Whether the definition of a policy sets a dead-letter exchange, an alternate exchange or federation upstreams. */
 export const affectsRoutes = (definition: JsonObject): boolean =>
   'dead-letter-exchange' in definition || 'alternate-exchange' in definition || federates(definition)

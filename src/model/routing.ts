@@ -15,7 +15,11 @@ import {TopicTrie} from './topics.js'
 import type * as topology from './topology.js'
 
 type Binding = Omit<topology.Binding, 'properties_key'>
-type Exchange = Pick<topology.Exchange, 'name' | 'type' | 'arguments' | 'policy'> & Partial<topology.Exchange>
+type Exchange = Pick<topology.Exchange, 'name' | 'type' | 'arguments' | 'policy'> &
+  Partial<topology.Exchange> & {
+    /** If `policy` is predicted, the names of all that may apply. `null` stands for none. */
+    possiblePolicies?: readonly (string | null)[]
+  }
 
 /** The fields of a binding that `Routing` reads. */
 export const bindingFields = ['source', 'destination', 'destination_type', 'routing_key', 'arguments']
@@ -127,8 +131,8 @@ export class Routing {
   }
 
   /** Returns the alternate exchange of an exchange, from its arguments or else its policy. */
-  findAlternateExchange(name: string): string | undefined {
-    const {arguments: args, policy} = this.findExchange(name) ?? {}
+  findAlternateExchange(name: string, policy = this.findExchange(name)?.policy): string | undefined {
+    const args = this.findExchange(name)?.arguments
     return (args?.['alternate-exchange'] ?? this.#policies.get(policy ?? '')?.['alternate-exchange'])?.toString()
   }
 

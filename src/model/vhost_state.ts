@@ -3,7 +3,7 @@ import {type JsonObject, toCanonicalJson} from '../lib/json.js'
 import type {QueueDefinition, QueueState} from './behaviour/settings.js'
 import type {Messages} from './binding_match.js'
 import {type DeadLetterRoute, findDeadLetterRoute} from './dead_letters.js'
-import {type PolicyRules, resolvePossiblePolicies} from './effective_policy.js'
+import {type EffectivePolicy, type PolicyRules, resolvePossiblePolicies} from './effective_policy.js'
 import type {Queue} from './queue.js'
 import {type Count, countOf, hasStaleCounts, sumOf} from './queue_counts.js'
 import {Retention} from './retention.js'
@@ -133,6 +133,16 @@ export class VhostState {
   }
 
   /**
+   * Returns the policies that may apply to a queue: several only if the broker has not reported its choice.
+   *
+   * @throws ToolError (65) if too many policy patterns cannot be evaluated
+   */
+  possiblePolicies(name: string): EffectivePolicy[] {
+    const {queue, rules} = this.queueState(name)
+    return resolvePossiblePolicies({queue: name, type: queue.type, reported: queue}, rules)
+  }
+
+  /**
    * Returns the retention settings of a queue under each policy that may apply to it.
    *
    * @throws ToolError (65) if too many policy patterns cannot be evaluated
@@ -141,7 +151,7 @@ export class VhostState {
     return getOrCompute(this.#retentions, name, () => {
       const {queue, rules} = this.queueState(name)
       const definition = this.facts.definitions?.get(name)
-      const policies = definition ? [{definition}] : resolvePossiblePolicies({queue: name, type: queue.type}, rules)
+      const policies = definition ? [{definition}] : this.possiblePolicies(name)
       return policies.map((policy) => new Retention(queue, policy, rules.version))
     })
   }
@@ -219,7 +229,9 @@ export class VhostState {
 
   /** Predicts the state after changes, including the bindings and auto-delete exchanges that the broker deletes. */
   withChanges(changes: VhostChanges): VhostState {
-    const {rules = this.facts.rules, declaredQueues = [], deletedQueues = []} = changes
+    const {declaredQueues = [], deletedQueues = []} = changes
+    const {current = this.facts.rules} = this.facts.rules
+    const rules = changes.rules ? {...changes.rules, current} : this.facts.rules
     const queues = new Map(this.facts.queues)
     const volumes = new Map(this.facts.volumes)
     const consumers = new Map(this.facts.consumers)
@@ -241,14 +253,16 @@ export class VhostState {
     for (const {name} of this.topology.exchanges) deleted.exchange.add(name)
     for (const {name} of exchanges) deleted.exchange.delete(name)
     const withPolicy = (exchange: Topology['exchanges'][number]) => {
+      const target = {exchange: exchange.name, reported: exchange.possiblePolicies ? {} : exchange}
       const resolve = (each: PolicyRules) =>
-        resolvePossiblePolicies({exchange: exchange.name}, {...each, operatorPolicies: []}).map(({policy}) => policy)
+        resolvePossiblePolicies(target, {...each, operatorPolicies: []}).map(({policy}) => policy)
       const [before, after] = [resolve(this.facts.rules), resolve(rules)]
       const serialize = (policies: typeof after) => toCanonicalJson(policies.map((policy) => policy ?? null))
       if (exchange.policy && serialize(before) === serialize(after)) return exchange
       // If several policies may apply, the worst case is that the exchange gets another one.
       const others = after.filter((policy) => policy?.name !== (exchange.policy ?? undefined))
-      return {...exchange, policy: [...others, ...after][0]?.name ?? null}
+      const possiblePolicies = after.map((policy) => policy?.name ?? null)
+      return {...exchange, policy: [...others, ...after][0]?.name ?? null, possiblePolicies}
     }
     const kept = bindings.filter(
       (each) => !deleted.exchange.has(each.source) && !deleted[each.destination_type].has(each.destination),

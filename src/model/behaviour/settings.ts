@@ -10,7 +10,7 @@ export type QueueDefinition = Pick<Queue, 'name' | 'type' | 'durable' | 'auto_de
 /** A queue with the policies and the RabbitMQ version that determine its behaviour. */
 export interface QueueState {
   /** `policy` is the one that the broker reports, or `null` for none. If absent, it is computed from `rules`. */
-  queue: QueueDefinition & Pick<Queue, 'policy'>
+  queue: QueueDefinition & Pick<Queue, 'policy' | 'operator_policy'>
   rules: PolicyRules
 }
 
@@ -70,7 +70,7 @@ export function resolveQueueSettings(
  * operator policy can vary.
  */
 export function listPossiblePolicies({queue, rules}: QueueState): EffectivePolicy[] {
-  const candidates = resolvePossiblePolicies({queue: queue.name, type: queue.type}, rules)
+  const candidates = resolvePossiblePolicies({queue: queue.name, type: queue.type, reported: queue}, rules)
   const policy = rules.policies.find(({name}) => name === queue.policy)
   // The rules may omit a temporary policy that the broker reports.
   if (!policy && queue.policy !== null) return candidates

@@ -2,7 +2,7 @@ import {groupBy} from '../../lib/collections.js'
 import {omitUndefined, toCanonicalJson} from '../../lib/json.js'
 import {listPossiblePolicies} from '../behaviour/settings.js'
 import {findDeadLetterRoute} from '../dead_letters.js'
-import {resolvePossiblePolicies} from '../effective_policy.js'
+import {type EffectivePolicy, resolvePossiblePolicies} from '../effective_policy.js'
 import {hasStaleCounts, isAvailable} from '../queue_counts.js'
 import {lengthLimits, Retention, timeLimits} from '../retention.js'
 import type {VhostState, Volume} from '../vhost_state.js'
@@ -90,20 +90,29 @@ function listRetentionPairs(before: VhostState, after: VhostState, name: string,
   const current = listPossiblePolicies({queue, rules}).map((policy) => new Retention(queue, policy, rules.version))
   if (!isMoved && serializePolicies(before, name) === serializePolicies(after, name))
     return current.map((from) => [from, from] as const)
-  // When policies of equal priority are removed one by one, any of them may be the last.
-  const rivals = before.possibleRetentions(name)
-  const next = [...after.possibleRetentions(name), ...(isMoved || rivals.length === 1 ? [] : rivals)]
+  const rivals = isMoved ? [] : listInterimPolicies(before, after, name)
+  const next = [...after.possibleRetentions(name), ...rivals.map((each) => new Retention(queue, each, rules.version))]
   return current.flatMap((from) => next.map((to) => [from, to] as const))
+}
+
+/** When policies of equal priority are changed one by one, any of them may apply meanwhile, unless the winner stays. */
+function listInterimPolicies(before: VhostState, after: VhostState, name: string): EffectivePolicy[] {
+  const {queue, rules} = before.queueState(name)
+  const tied = resolvePossiblePolicies({queue: name, type: queue.type}, rules)
+  const [outcome, rival] = after.possiblePolicies(name)
+  const stays = (list: 'policy' | 'operatorPolicy', reported: string | null | undefined) =>
+    new Set(tied.map((each) => each[list])).size === 1 || (!rival && reported && outcome?.[list]?.name === reported)
+  return stays('policy', queue.policy) && stays('operatorPolicy', queue.operator_policy) ? [] : tied
 }
 
 /** If several policies may apply, patterns are included, because a changed one may put another policy into effect. */
 function serializePolicies(state: VhostState, name: string): string {
-  const {queue, rules} = state.queueState(name)
   return toCanonicalJson(
-    resolvePossiblePolicies({queue: name, type: queue.type}, rules).map(
-      ({definition, policy, operatorPolicy}, _, all) =>
+    state
+      .possiblePolicies(name)
+      .map(({definition, policy, operatorPolicy}, _, all) =>
         all.length > 1 ? [definition, policy?.pattern ?? '', operatorPolicy?.pattern ?? ''] : definition,
-    ),
+      ),
   )
 }
 

@@ -108,15 +108,20 @@ function listUnboundSamples(from: Outlet, to: Outlet, contents: readonly Message
  */
 export function findExchangeRisks(before: VhostState, after: VhostState, name: string): Risk[] {
   if (before.routing.lastingExchanges.has(name)) return []
+  const {policy = null, possiblePolicies = [policy]} = after.routing.findExchange(name) ?? {}
+  return possiblePolicies.flatMap((each) => findRisksUnderPolicy(before, after, name, each))
+}
+
+function findRisksUnderPolicy(before: VhostState, after: VhostState, name: string, policy: string | null): Risk[] {
   const [exchange, successor] = [before.routing.findExchange(name), after.routing.findExchange(name)]
-  const serialize = (state: VhostState, {type = '', arguments: args = {}}) =>
-    toCanonicalJson([type, args, findPolicy(state, name) ?? null])
+  const serialize = (state: VhostState, {type = '', arguments: args = {}}, policyName?: string | null) =>
+    toCanonicalJson([type, args, findPolicy(state, policyName) ?? null])
   const risks = findLinkRisks(
     before,
     name,
-    () => serialize(before, exchange ?? {}) !== serialize(after, successor ?? {}),
+    () => serialize(before, exchange ?? {}, exchange?.policy) !== serialize(after, successor ?? {}, policy),
   )
-  const [from, to] = [before.routing.findAlternateExchange(name), after.routing.findAlternateExchange(name)]
+  const [from, to] = [before.routing.findAlternateExchange(name), after.routing.findAlternateExchange(name, policy)]
   if (!successor) return risks
   const toOutlet = (state: VhostState, alternate: string) => ({
     state,
@@ -137,10 +142,8 @@ export function findExchangeRisks(before: VhostState, after: VhostState, name: s
   )
 }
 
-function findPolicy(state: VhostState, exchange: string) {
-  const policyName = state.routing.findExchange(exchange)?.policy
-  return state.facts.rules.policies.find(({name}) => name === policyName)
-}
+const findPolicy = (state: VhostState, policyName: string | null | undefined) =>
+  state.facts.rules.policies.find(({name}) => name === policyName)
 
 /**
  * Finds the risk of message loss from stopping federation links of an exchange. Unless `resource-cleanup-mode` is
@@ -150,7 +153,7 @@ function findPolicy(state: VhostState, exchange: string) {
  *   unknown.
  */
 export function findLinkRisks(state: VhostState, name: string, isStopped: (upstream?: string) => boolean): Risk[] {
-  const definition = findPolicy(state, name)?.definition ?? {}
+  const definition = findPolicy(state, state.routing.findExchange(name)?.policy)?.definition ?? {}
   const {'federation-upstream': single, 'federation-upstream-set': set} = definition
   // The default exchange and internal exchanges cannot be federated.
   if (!federates(definition) || name === '' || state.routing.findExchange(name)?.internal) return []

@@ -153,7 +153,7 @@ export class ClusterView {
 
   /** Finds the policies of a queue by their patterns or, if one cannot be evaluated, as the broker reports them. */
   resolvePolicy(queue: QueueSnapshot): EffectivePolicy {
-    const target = {queue: queue.name, type: queue.type, reported: queue.policy}
+    const target = {queue: queue.name, type: queue.type, reported: queue}
     const rules = this.policyRules(queue.vhost)
     if (!findUnknownPolicy(target, rules)) return resolveEffectivePolicy(target, rules)
     return {

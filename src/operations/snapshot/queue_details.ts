@@ -27,7 +27,7 @@ export type QueueDetails = Omit<QueueSnapshot, 'message_stats' | 'longHistory'> 
 const propertyFields = ['durable', 'exclusive', 'auto_delete', 'arguments', 'policy']
 const listedFields = ['vhost', 'name', 'type', 'state', 'node', ...propertyFields, ...totalFields]
 const statisticsFields = [
-  ...['node', 'leader', 'members', 'online', 'consumers', 'memory'],
+  ...['node', 'leader', 'members', 'online', 'consumers', 'memory', 'operator_policy'],
   // Only the statistics have the counts of a stream.
   ...totalFields,
   ...[
@@ -110,7 +110,7 @@ const toMqttConsumer = (queue: Consumer['queue'], connection: string): Consumer 
 async function findInStatistics(client: HttpClient, vhost: string, name: string): Promise<queues.Queue | undefined> {
   if (!(await hasManyQueues(client)) || !(await areAllInService(client))) return undefined
   if (!session.isAdministrator(await session.whoami(client))) return undefined
-  const query = {columns: listedFields.filter((field) => field !== 'policy').join()}
+  const query = {columns: listedFields.join()}
   const queue = await getStatistics<queues.Queue>(client, {vhost, name}, query).catch(ignoreStatus(404, 500))
   return queue && hasStaleCounts(queue) && countOf(queue) !== 'unknown' ? queue : undefined
 }

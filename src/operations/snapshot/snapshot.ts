@@ -8,6 +8,7 @@ import {list as listNodes, type MonitoredNode} from '../../client/api/nodes/inde
 import * as overview from '../../client/api/overview.js'
 import {addBlockedCounts, listAtPath} from '../../client/api/queues/listing.js'
 import {listUnsynchronised} from '../../client/api/queues/mirrors.js'
+import {indexByKey} from '../../client/api/queues/request.js'
 import {listVhostsIfAllReadable} from '../../client/api/session/access.js'
 import * as session from '../../client/api/session/index.js'
 import type * as shovels from '../../client/api/shovels.js'
@@ -20,6 +21,7 @@ import {compareBytes} from '../../lib/byte_order.js'
 import {countBy, groupBy} from '../../lib/collections.js'
 import {HttpError, StatisticsDisabled, UnsupportedFeature} from '../../lib/errors.js'
 import {mapConcurrently} from '../../lib/parallel.js'
+import {supports} from '../../model/capabilities.js'
 import type {NamedPolicy} from '../../model/policy.js'
 import {pollFields} from '../../model/polling.js'
 import type {Queue} from '../../model/queue.js'
@@ -98,7 +100,7 @@ const channelRates = ['publish', 'drop_unroutable'].flatMap((name) =>
 
 const columns = {
   queues:
-    'vhost,name,type,state,node,members,online,durable,exclusive,auto_delete,arguments,messages,messages_ready,messages_unacknowledged',
+    'vhost,name,type,state,node,members,online,durable,exclusive,auto_delete,arguments,policy,operator_policy,messages,messages_ready,messages_unacknowledged',
   consumers: 'queue.vhost,queue.name,active,prefetch_count,channel_details.name,channel_details.connection_name',
   exchanges:
     'vhost,name,type,auto_delete,arguments,policy,message_stats.publish_in,message_stats.publish_in_details.avg_rate,message_stats.publish_out_details.avg_rate',
@@ -249,6 +251,7 @@ export async function addObjects(
   ])
   if (!lacksStatistics && isAdministrator) setConsumerCounts(queues, consumers)
   const snapshot = {...base, queues, consumers, channels, connections, exchanges, policies, operatorPolicies}
+  if (isAdministrator) await setOperatorPolicies(client, snapshot, vhost)
   snapshot.bindings = await listBindings(client, snapshot)
   if (base.nodes.length !== 1 && [...policies, ...operatorPolicies].some(({definition}) => 'ha-mode' in definition))
     snapshot.unsynchronisedQueues = await listUnsynchronised(client, vhost)
@@ -315,6 +318,15 @@ async function fetchQueues(
   const fields = columns.queues.split(',')
   if (usesStatistics) return listAtPath(client, requestPath, [...fields, 'consumers', 'effective_policy_definition'])
   return addBlockedCounts(client, requestPath, await listAtPath(client, requestPath, fields, {source: 'queue'}))
+}
+
+/** Sets `operator_policy` on each queue in place, if the listing lacks it and two operator policies may tie. */
+async function setOperatorPolicies(client: HttpClient, snapshot: Snapshot, vhost: string | undefined): Promise<void> {
+  const {queues, operatorPolicies, version} = snapshot
+  const ranks = new Set(operatorPolicies.map((policy) => `${policy.priority} ${policy.vhost}`))
+  if (ranks.size === operatorPolicies.length || supports(version, 'listedOperatorPolicy')) return
+  const listed = indexByKey(await listAtPath(client, toListPath('queues', vhost), ['name', 'operator_policy']))
+  for (const queue of queues) queue.operator_policy = listed.get(keyOf(queue))?.operator_policy ?? null
 }
 
 /** Sets `consumers` on each available queue. It changes the queues in place, because copies take much more memory. */

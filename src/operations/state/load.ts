@@ -13,6 +13,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {InvalidName, ignoreError, ignoreStatus, StatisticsDisabled} from '../../lib/errors.js'
 import {awaitAll} from '../../lib/parallel.js'
 import type {QueueDefinition} from '../../model/behaviour/settings.js'
+import {supports} from '../../model/capabilities.js'
 import {affectsRoutes, federates} from '../../model/policy.js'
 import type {Queue} from '../../model/queue.js'
 import {type Count, countConsumers, QueueUnavailable} from '../../model/queue_counts.js'
@@ -56,7 +57,9 @@ export async function loadVhost(client: HttpClient, vhost: string, needs: Needs)
     )
     if (state) return state
   }
-  const listed = needs.listedQueues ?? (await queues.list(client, vhost, queueFields))
+  const decidesTies = rules.operatorPolicies.length > 1 && supports(rules.version, 'listedOperatorPolicy')
+  const fields = decidesTies ? [...queueFields, 'operator_policy'] : queueFields
+  const listed = needs.listedQueues ?? (await queues.list(client, vhost, fields))
   const needsRoutes = queueNames !== 'all' || exchangeNames.length > 0
   return (await loadAll(client, empty, listed, needsRoutes)).withChanges({declaredQueues})
 }

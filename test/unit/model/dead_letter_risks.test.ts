@@ -132,14 +132,13 @@ describe('a change', () => {
     expect(changePolicy(state, to('dead'), to('short'))).toMatchObject([{isBelowLimit: false}])
   })
 
-  it('may let a policy of the same priority take over', () => {
+  it('may let a policy of the same priority take over, unless the reported one stays', () => {
     const harmless = forQueue({'max-length': 9})
     const before = createState([createQueue('q', {}, {messages: 3, policy: 'p'})]).withFacts({
       rules: toRules(harmless, forQueue({'max-length': 1}, 'rival')),
     })
-    expect(findChangeRisks(before, before.withChanges({rules: toRules(harmless)}), 'q')).toMatchObject([
-      {cause: 'max-length'},
-    ])
+    expect(findChangeRisks(before, before.withChanges({rules: toRules()}), 'q')).toMatchObject([{cause: 'max-length'}])
+    expect(findChangeRisks(before, before.withChanges({rules: toRules(harmless)}), 'q')).toEqual([])
   })
 
   it('discards the dead letters that a replaced queue holds for a full target', () => {

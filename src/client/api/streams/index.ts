@@ -147,7 +147,7 @@ export async function getRetention(client: HttpClient, vhost: string, name: stri
     throw new ToolError(`queue '${name}' is not a stream: retention applies only to streams.`, 'unavailable')
   // The stream's `effective_policy_definition` lags behind a policy change.
   const rules = await fetchPolicyRules(client, vhost)
-  const {policy, definition} = resolveEffectivePolicy({queue: name, type: queue.type, reported: queue.policy}, rules)
+  const {policy, definition} = resolveEffectivePolicy({queue: name, type: queue.type, reported: queue}, rules)
   const age = definition['max-age'] ?? queue.arguments['x-max-age']
   return {policy: policy?.name, ageMs: typeof age === 'string' ? parseMaxAgeMs(age) : undefined}
 }

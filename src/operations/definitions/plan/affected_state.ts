@@ -31,8 +31,9 @@ export async function loadAffectedState(
   const queuePolicies = policies.filter((each) => each['apply-to'] !== 'exchanges')
   const exchangePolicies = policies.filter((each) => ['exchanges', 'all'].includes(String(each['apply-to'])))
   const hasOnlyPolicies = changes.every(({kind}) => isPolicyKind(kind))
+  const fields = hasOnlyPolicies ? [...recordFields, 'operator_policy'] : ['name']
   const [listed, listedExchanges] = await Promise.all([
-    queuePolicies.length > 0 ? queues.list(client, vhost, hasOnlyPolicies ? recordFields : ['name']) : [],
+    queuePolicies.length > 0 ? queues.list(client, vhost, fields, {source: 'metadata'}) : [],
     exchangePolicies.length > 0 ? exchanges.list(client, vhost, ['name']) : [],
   ])
   if (selectMatching(exchangePolicies, listedExchanges).length > 0) return loadPlanState(client, vhost, changes)

@@ -14,7 +14,6 @@ import {mapConcurrently} from '../../../lib/parallel.js'
 import {formatList} from '../../../lib/text.js'
 import {withDefaultType} from '../../../model/behaviour/clients.js'
 import {compareFutureQueues, compareKeptQueues} from '../../../model/behaviour/default_type.js'
-import {resolvePossiblePolicies} from '../../../model/effective_policy.js'
 import {replicaFields} from '../../../model/queue.js'
 import {describeOutage, isAvailable, sumOf} from '../../../model/queue_counts.js'
 import {deadLettersExcess} from '../../../model/risks/changes.js'
@@ -299,14 +298,13 @@ function indexStateEffects(before: VhostState, after: VhostState): (change: Chan
     return [...ends].map((end) => ({end, item: binding.normalize({...each, vhost: vhostName})}))
   })
   const bindingsByEnd = groupBy(bindingEnds, ({end}) => end)
-  const listPolicyKeys = (state: VhostState, name: string) => {
-    const {queue: record, rules} = state.queueState(name)
-    const [effective] = resolvePossiblePolicies({queue: name, type: record.type}, rules)
-    return [
-      effective?.policy && `${policy.name} ${effective.policy.name}`,
-      effective?.operatorPolicy && `${operatorPolicy.name} ${effective.operatorPolicy.name}`,
-    ]
-  }
+  const listPolicyKeys = (state: VhostState, name: string) =>
+    state
+      .possiblePolicies(name)
+      .flatMap((effective) => [
+        effective.policy && `${policy.name} ${effective.policy.name}`,
+        effective.operatorPolicy && `${operatorPolicy.name} ${effective.operatorPolicy.name}`,
+      ])
   const policyKeys = before.queues.flatMap(({name}) =>
     after.findQueue(name) ? [...new Set([...listPolicyKeys(before, name), ...listPolicyKeys(after, name)])] : [],
   )

@@ -13,6 +13,7 @@ import {findExchangeRisks} from '../../../model/risks/routes.js'
 import type {QueueRecord, VhostState} from '../../../model/vhost_state.js'
 import {type IdlePeriods, observeQueues} from '../../state/idle_queues.js'
 import {loadVhost, type Needs, withoutTemporaryPolicies} from '../../state/load.js'
+import {orderPolicyChanges} from '../apply/policy_order.js'
 import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
 import type {Kind} from '../kinds/kind.js'
 import {toMap} from '../kinds/values.js'
@@ -146,10 +147,11 @@ function omitExemptRisks(forecast: Forecast, live: QueueRecord, found: readonly 
 
 /** Whether a queue's `message-ttl` will come from a policy of the plan, so that the user has asked for it. */
 const hasExplicitTtl = ({after, plannedItems}: Forecast, {name, type}: QueueRecord): boolean =>
-  resolvePossiblePolicies({queue: name, type}, after.facts.rules).every((effective) =>
-    [effective.policy, effective.operatorPolicy].some(
-      (each) => plannedItems.has(each) && each?.definition['message-ttl'] === effective.definition['message-ttl'],
-    ),
+  resolvePossiblePolicies({queue: name, type, reported: after.findQueue(name) ?? {}}, after.facts.rules).every(
+    (effective) =>
+      [effective.policy, effective.operatorPolicy].some(
+        (each) => plannedItems.has(each) && each?.definition['message-ttl'] === effective.definition['message-ttl'],
+      ),
   )
 
 /** Whether a risk sends messages into an existing queue that is full, by the limits that it has after the plan. */
@@ -195,9 +197,13 @@ function listStages(changes: readonly Change[]): Change[][] {
     ofKind(operatorPolicy),
     ofKind(queue).filter(({action}) => action !== 'delete'),
   ]
+  // The temporary copy of a policy that has lost a tie may win it.
+  const {temporaryPolicies} = orderPolicyChanges(changes.filter(({kind}) => isPolicyKind(kind)))
+  const copies = temporaryPolicies.map(({creation}) => creation)
   return stages
     .map((_, index) => stages.slice(0, index + 1).flat())
     .filter((applied, index) => stages[index]?.some(needsState) && applied.length < changes.length)
+    .concat(copies.length > 0 ? [copies] : [])
 }
 
 const withOldType = (change: Change): Step =>

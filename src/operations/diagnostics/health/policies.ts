@@ -5,7 +5,7 @@ import {
   type PolicyBlocker,
   resolveEffectivePolicy,
 } from '../../../model/effective_policy.js'
-import type {NamedPolicy} from '../../../model/policy.js'
+import {affectsExchanges, type NamedPolicy} from '../../../model/policy.js'
 import type {QueueSnapshot} from '../../snapshot/history.js'
 import {type ClusterView, healthRule} from '../cluster_view.js'
 import {queueCommandArgs, type RuleFinding} from '../finding.js'
@@ -49,8 +49,10 @@ type QueuesByPolicy = Map<NamedPolicy | undefined, QueueSnapshot[]>
 function groupQueuesByPolicy(cluster: ClusterView, uncheckedVhosts: ReadonlySet<string>): QueuesByPolicy {
   const {queues, exchanges} = cluster.snapshot
   const queuesByPolicy: QueuesByPolicy = new Map()
-  for (const {vhost, name, policy: reported} of exchanges.filter(({vhost}) => !uncheckedVhosts.has(vhost)))
-    queuesByPolicy.set(resolveEffectivePolicy({exchange: name, reported}, cluster.policyRules(vhost)).policy, [])
+  for (const reported of exchanges.filter(({vhost}) => !uncheckedVhosts.has(vhost))) {
+    const {policy} = resolveEffectivePolicy({exchange: reported.name, reported}, cluster.policyRules(reported.vhost))
+    if (policy && affectsExchanges(policy.definition)) queuesByPolicy.set(policy, [])
+  }
   for (const [policy, group] of groupBy(queues, (queue) => cluster.resolvePolicy(queue).policy))
     queuesByPolicy.set(policy, group)
   return queuesByPolicy

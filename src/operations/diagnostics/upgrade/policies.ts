@@ -1,6 +1,6 @@
 import {groupValues} from '../../../lib/collections.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
-import {findUnknownPolicy, findUnsupportedSettings, resolveEffectivePolicy} from '../../../model/effective_policy.js'
+import {findUnknownPolicy, findUnsupportedSettings, resolvePossiblePolicies} from '../../../model/effective_policy.js'
 import {findingsByVhost} from '../finding.js'
 import {listMirroredQueues, toConversionCommand} from './queues.js'
 import {crossesVersion, type UpgradeRule} from './rule.js'
@@ -39,9 +39,9 @@ export const inapplicablePoliciesRule: UpgradeRule = {
       // The next matching policy applies instead.
       const target = {queue: queue.name, type}
       const rules = {...cluster.policyRules(queue.vhost), version: to}
-      const nextDefinition = findUnknownPolicy(target, rules) ? {} : resolveEffectivePolicy(target, rules).definition
+      const successors = findUnknownPolicy(target, rules) ? [{definition: {}}] : resolvePossiblePolicies(target, rules)
       const lostKeys = Object.keys(policy.definition).filter(
-        (name) => !unsupportedKeys.includes(name) && !(name in nextDefinition),
+        (name) => !unsupportedKeys.includes(name) && successors.some(({definition}) => !(name in definition)),
       )
       return lostKeys.length > 0 ? [{policy, type, isConverted, unsupportedKeys, lostKeys}] : []
     })
