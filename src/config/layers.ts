@@ -131,19 +131,18 @@ export function createFlagLayer(flags: Readonly<Record<string, unknown>>): Setti
 }
 
 /**
- * An empty variable counts as unset, except for the password and the OAuth client secret. Ignoring those would silently
- * switch to the default password of `guest` or to an interactive login.
+ * An empty variable of these settings is a value, as an empty option is. Ignoring it would silently switch to the default
+ * password of `guest`, an interactive login, or another virtual host or Kubernetes cluster.
  */
+const keysWithEmptyValue: SettingKey[] = ['password', 'oauth_client_secret', 'vhost', 'kube_context', 'kube_service']
+
+/** Any other empty variable counts as unset, but see `assertNoEmptyTarget`. */
 export function createEnvironmentLayer(env: NodeJS.ProcessEnv): SettingsLayer {
   const toVariableName = (key: SettingKey) => (key === 'node' ? 'RABBITMQ_NODENAME' : `RMQCTL_${key.toUpperCase()}`)
   const values: Record<string, unknown> = {}
   for (const key of settingKeys) {
     const text = env[toVariableName(key)]
-    if (
-      text === undefined ||
-      (text === '' && key !== 'password' && key !== 'oauth_client_secret') ||
-      settingSpecs[key].kind === 'words'
-    )
+    if (text === undefined || (text === '' && !keysWithEmptyValue.includes(key)) || settingSpecs[key].kind === 'words')
       continue
     values[key] = parseSettingText(key, toVariableName(key), text)
   }

@@ -3,6 +3,7 @@ import {isAbsolute, join, resolve} from 'node:path'
 import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
 import {readTextFileSync} from '../output/input.js'
+import {emptyValueError} from './empty_variables.js'
 import {type ConnectionFlags, createProfileLayer, type SettingsLayer} from './layers.js'
 import {isTable, parseToml, type TomlTable} from './toml.js'
 
@@ -64,6 +65,7 @@ export async function readProfiles(
   mayBeMissing?: boolean,
 ): Promise<Profiles> {
   const explicitConfig = findExplicitConfig(flags, context.env)
+  if (explicitConfig?.value === '') throw emptyValueError(explicitConfig.source)
   const file = locateConfig(explicitConfig, context.env)
   let text: string
   try {
@@ -102,5 +104,5 @@ export function locateXdgDirectory(env: NodeJS.ProcessEnv, variable: string, fal
 
 export function findExplicitConfig({config}: ConnectionFlags, env: NodeJS.ProcessEnv): ExplicitValue | undefined {
   if (config !== undefined) return {value: config, source: '--config'}
-  return env.RMQCTL_CONFIG ? {value: env.RMQCTL_CONFIG, source: 'RMQCTL_CONFIG'} : undefined
+  return env.RMQCTL_CONFIG === undefined ? undefined : {value: env.RMQCTL_CONFIG, source: 'RMQCTL_CONFIG'}
 }

@@ -1,6 +1,7 @@
 import type {TlsFiles} from '../client/http/options.js'
 import {UsageError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
+import {assertNoEmptyTarget} from './empty_variables.js'
 import {
   type ConnectionFlags,
   createEnvironmentLayer,
@@ -16,6 +17,7 @@ import {restrictToTarget} from './target.js'
  * Settings that belong to another cluster, such as the password of a profile with another URL, are removed.
  *
  * @throws UsageError (64) if several profiles are named
+ * @throws ConfigError (78) if an empty variable would have chosen the target
  */
 export async function readLayers(flags: ConnectionFlags, context: Context): Promise<SettingsLayer[]> {
   if (new Set([flags.profile].flat()).size > 1) throw new UsageError('--profile can name only one cluster here')
@@ -28,7 +30,9 @@ export async function readLayers(flags: ConnectionFlags, context: Context): Prom
     createEnvironmentLayer(context.env),
     defaultProfile && profiles.find(defaultProfile),
   ]
-  return restrictToTarget(layers.filter((layer) => layer !== undefined))
+  const restricted = restrictToTarget(layers.filter((layer) => layer !== undefined))
+  assertNoEmptyTarget(restricted, context.env)
+  return restricted
 }
 
 export function readProfileFlag({profile}: ConnectionFlags): ExplicitValue | undefined {

@@ -29,7 +29,7 @@ export const isAddressKey = (key: string): boolean => key === 'url' || key === '
 export const hasAddress = ({kind, values: {url, kubernetes, ssh}}: SettingsLayer): boolean =>
   (url ?? kubernetes) !== undefined || (kind === 'profile' && ssh !== undefined)
 
-const namesCluster = (layer: SettingsLayer): boolean =>
+export const namesCluster = (layer: SettingsLayer): boolean =>
   hasAddress(layer) || (layer.kind === 'profile' && (layer.values.via ?? layer.values.node) !== undefined)
 
 /**
@@ -137,7 +137,7 @@ function listTunnelKeys(layers: readonly SettingsLayer[]): SettingKey[] {
 const ownHostPattern = /^(0\.0\.0\.0|\[::\]|\[::ffff:7f\w\w:\w+\])$/
 
 /** Whether the URL means a different broker behind each tunnel, as `localhost` or a Kubernetes Service does. */
-function dependsOnTunnel(layers: readonly SettingsLayer[]): boolean {
+export function dependsOnTunnel(layers: readonly SettingsLayer[]): boolean {
   if (findSetting(layers, 'kubernetes')) return true
   return findUrls(layers)
     .map(({address}) => address.url)

@@ -62,7 +62,7 @@ const isTracing = async () => (await callApi(broker, 'GET', `/vhosts/${name}`)).
 
 /** Starts rmqctl with the default profile. `output` grows while it runs. */
 function start(line: string, stdin = '') {
-  const env = {RMQCTL_URL: '', RMQCTL_CONFIG: configFile, RMQCTL_TRACE_HTTP: '1'}
+  const env = {RMQCTL_URL: undefined, RMQCTL_CONFIG: configFile, RMQCTL_TRACE_HTTP: '1'}
   const child = spawnRmqctl(broker, line.split(' '), {...asRmqctl, env})
   onTestFinished(() => void child.kill('SIGKILL'))
   const output = {stdout: '', stderr: ''}

@@ -37,7 +37,7 @@ export interface BrokerInfo {
 
 export interface ToolOptions {
   stdin?: string
-  env?: Record<string, string>
+  env?: NodeJS.ProcessEnv
 }
 
 export interface CommandOutcome {

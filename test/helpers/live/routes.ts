@@ -6,7 +6,7 @@ import {join} from 'node:path'
 
 import {stringify} from 'smol-toml'
 import {expect, onTestFinished} from 'vitest'
-
+import {omitUndefined} from '../../../src/lib/json.js'
 import {callApi} from '../broker/api.js'
 import type {Broker} from '../broker/index.js'
 import {findMarkedProcesses} from '../broker/processes.js'
@@ -29,11 +29,17 @@ export class Workstation {
   readonly configFile = join(this.home, 'config.toml')
   readonly #marker = randomUUID()
   readonly #broker: Broker
-  readonly #env: Record<string, string>
+  readonly #env: NodeJS.ProcessEnv
 
   constructor(broker: Broker, env: Record<string, string> = {}) {
     this.#broker = broker
-    this.#env = {HOME: this.home, RMQCTL_CONFIG: this.configFile, RMQCTL_URL: '', TEST_MARKER: this.#marker, ...env}
+    this.#env = {
+      HOME: this.home,
+      RMQCTL_CONFIG: this.configFile,
+      RMQCTL_URL: undefined,
+      TEST_MARKER: this.#marker,
+      ...env,
+    }
     this.writeProfiles({})
     onTestFinished(async () => {
       await this.waitUntilNoProcessIsLeft().finally(() => {
@@ -67,7 +73,7 @@ export class Workstation {
   /** Runs rmqctl in a terminal, which then shows `code` and the exit code. */
   async openTerminal(args: string[], env: Record<string, string> = {}): Promise<Terminal> {
     // The shell outlives rmqctl and Ctrl-C, so it does not get the marker.
-    const {TEST_MARKER, ...variables} = {...this.#env, ...env}
+    const {TEST_MARKER, ...variables} = omitUndefined({...this.#env, ...env}) as Record<string, string>
     const script = `trap : INT; TEST_MARKER=${TEST_MARKER} "$@"; echo "code $?"; read line`
     const command = ['sh', '-c', script, 'sh', process.execPath, asRmqctl.link, ...args]
     const terminal = await Terminal.open(command, {env: variables, columns: 200})

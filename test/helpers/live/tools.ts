@@ -44,7 +44,7 @@ export const asRmqctl = {
 type RmqctlOptions = ToolOptions & {link?: string}
 type RabbitmqctlOptions = ToolOptions & {tool?: string}
 
-const buildEnv = (broker: Broker, env: Record<string, string>) => ({
+const buildEnv = (broker: Broker, env: NodeJS.ProcessEnv) => ({
   ...inject('isolatedEnv'),
   RMQCTL_URL: broker.url,
   ...env,

@@ -58,7 +58,7 @@ describe('settings', () => {
     expect(await vhost({profile: ['named']}, {RMQCTL_VHOST: 'env'})).toBe('upper')
     expect(await vhost({}, {RMQCTL_VHOST: 'env', RMQCTL_PROFILE: 'other'})).toBe('env')
     expect(await vhost({}, {RMQCTL_PROFILE: 'other'})).toBe('other')
-    expect(await vhost({}, {RMQCTL_VHOST: ''})).toBe('lower')
+    expect(await vhost({}, {RMQCTL_VHOST: ''})).toBe('')
     expect(await vhost({vhost: ''}, {})).toBe('')
     expect((await resolve({profile: ['named']}, {}, toml)).timeout).toBe(4)
     expect((await resolve({timeout: 0}, {RMQCTL_TIMEOUT: '9'}, toml)).timeout).toBe(0)
@@ -269,7 +269,6 @@ describe('several URLs', () => {
     expect(await urls({url: ['http://a', 'https://b:1/x/']})).toEqual(both)
     expect(await urls({}, {RMQCTL_URL: 'http://a, https://b:1/x,'})).toEqual(both)
     expect(await urls({}, {}, '[default]\nurl = ["http://a", "https://b:1/x"]')).toEqual(both)
-    expect(await urls({}, {RMQCTL_URL: ','})).toEqual([new URL('http://localhost:15672')])
   })
 
   it('keep their own users', async () => {

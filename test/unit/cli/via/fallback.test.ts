@@ -148,7 +148,7 @@ describe('a script that the broker denies access', () => {
   it('fails if the URL comes from a profile, and via from the environment', async () => {
     deny(/./, 'Login failed')
     config.write(`[default]\nurl = "${origin}"\n`)
-    const env = {RMQCTL_URL: '', RMQCTL_CONFIG: config.file}
+    const env = {RMQCTL_URL: undefined, RMQCTL_CONFIG: config.file}
     expect(await runScript('list_users', env)).toMatchObject({exitCode: 77})
     expect(await runScript(`list_users --via ${via}`, env)).toMatchObject(takeOver)
   })

@@ -21,7 +21,7 @@ beforeEach(() => {
   PATH = `${host.links}:${host.tools}`
 })
 
-const runOnHost = (line: string, env = {}) => runAs('rmqctl', {PATH, RMQCTL_URL: '', ...env}, ...line.split(' '))
+const runOnHost = (line: string, env = {}) => runAs('rmqctl', {PATH, RMQCTL_URL: undefined, ...env}, ...line.split(' '))
 const runLink = (...argv: string[]) =>
   runViaShared(['--script-name', 'rabbitmqctl', ...argv], {PATH, RMQCTL_VIA: 'local', RMQCTL_URL: 'http://127.0.0.1:9'})
 
@@ -124,7 +124,7 @@ describe('the default node of --via local', () => {
   const advice = 'name the node with -n'
   const writeTool = (name: string, script: string) =>
     writeFileSync(join(host.tools, name), `#!/bin/sh\n${script}\n`, {mode: 0o755})
-  const runScript = (line: string, RMQCTL_URL: string) =>
+  const runScript = (line: string, RMQCTL_URL: string | undefined) =>
     runAs('rabbitmqctl', {PATH, RMQCTL_URL, RMQCTL_VIA: 'local', RMQCTL_RETRIES: '0'}, ...line.split(' '))
   const getQueryFile = () => join(host.tools, 'query')
 
@@ -181,7 +181,7 @@ describe('the default node of --via local', () => {
   it.each([
     ['delete_queue q -n hare@host', closedUrl],
     ['reset --dry-run', closedUrl],
-    ['reset', ''],
+    ['reset', undefined],
   ])('is not queried for %s with the URL "%s"', async (line, url) => {
     setListeners({https: 15671})
     expect(await runScript(line, url)).toMatchObject({exitCode: 7})
