@@ -54,8 +54,11 @@ export function restrictToTarget(layers: readonly SettingsLayer[]): SettingsLaye
     if (scope === 'credentials') return layer.kind !== 'profile' || isDefaultUrl
     return !addressLayer || layers.indexOf(layer) < layers.indexOf(addressLayer)
   }
-  const restricted = layers.map((layer) => {
+  // `cacert` and `insecure` are one setting. The reverse needs no rule: proxies and issuers still use an overridden CA.
+  const caLayer = layers.find((layer) => layer.values.cacert !== undefined && applies(layer, 'cacert'))
+  const restricted = layers.map((layer, index) => {
     const values = {...layer.values}
+    if (caLayer && layers.indexOf(caLayer) < index) delete values.insecure
     const ignoredKeys = settingKeys.filter((key) => values[key] !== undefined && !applies(layer, key))
     for (const key of ignoredKeys) delete values[key]
     return {...layer, values, ignoredKeys}

@@ -312,3 +312,25 @@ describe('a proxy', () => {
       undefined,
     ]))
 })
+
+describe('cacert and insecure', () => {
+  const url = 'url = "https://mq"'
+  const cacert = `cacert = ${JSON.stringify(ca.cert)}`
+  const prod = {profile: ['prod']}
+  const [insecureEnv, cacertEnv] = [{RMQCTL_INSECURE: '1'}, {RMQCTL_CACERT: ca.cert}]
+
+  it.each<[string, boolean, ConnectionFlags, NodeJS.ProcessEnv, string]>([
+    ['the CA of --profile over the variable', true, prod, insecureEnv, `[prod]\n${url}\n${cacert}`],
+    ['--cacert over the variable', true, {cacert: ca.cert}, insecureEnv, `[default]\n${url}`],
+    ['--cacert over --profile', true, {...prod, cacert: ca.cert}, {}, `[prod]\n${url}\ninsecure = true`],
+    ['the CA of a variable over the default profile', true, {}, cacertEnv, `[default]\n${url}\ninsecure = true`],
+    ['--insecure over the CA of --profile', false, {...prod, insecure: true}, {}, `[prod]\n${url}\n${cacert}`],
+    ['the variable over the CA of the default profile', false, {}, insecureEnv, `[default]\n${url}\n${cacert}`],
+    ['--profile over the CA of a variable', false, prod, cacertEnv, `[prod]\n${url}\ninsecure = true`],
+    ['the variable for a profile without a CA', false, prod, insecureEnv, `[prod]\n${url}`],
+    ['the CA of another cluster', false, {...prod, url: ['https://lab']}, insecureEnv, `[prod]\n${url}\n${cacert}`],
+    ['both in one source', false, prod, {}, `[prod]\n${url}\n${cacert}\ninsecure = true`],
+  ])('are one setting: with %s, verification is %s', async (_, isVerified, flags, env, toml) => {
+    expect((await resolve(flags, env, toml)).targets[0]?.tls.rejectUnauthorized).toBe(isVerified)
+  })
+})
