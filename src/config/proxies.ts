@@ -1,3 +1,4 @@
+import {BlockList, isIP} from 'node:net'
 import {type ForwardProxy, isLoopback, type Target} from '../client/http/options.js'
 import {stripUserinfo} from '../lib/redact.js'
 import {configError, findSetting, type SettingsLayer, type SourcedValue} from './layers.js'
@@ -8,8 +9,8 @@ export const isSocksProxy = (url = ''): boolean => /^socks5h?:\/\//i.test(url)
 /**
  * Returns the proxy for a URL, or `undefined` for a direct connection. The `proxy` setting takes precedence over
  * `http_proxy`, HTTP_PROXY, `https_proxy` and HTTPS_PROXY. An empty value disables the proxy. Loopback addresses bypass it,
- * as do the entries of NO_PROXY: hosts, parent domains or `*`, each with an optional port. Nothing bypasses a SOCKS5 proxy
- * given by the `proxy` setting, since `localhost` then means the proxy's machine.
+ * as do the entries of NO_PROXY: hosts, parent domains or `*`, each with an optional port, and CIDR ranges. Nothing bypasses
+ * a SOCKS5 proxy given by the `proxy` setting, since `localhost` then means the proxy's machine.
  *
  * @throws UsageError (64) or ConfigError (78) if the proxy URL is invalid. The message omits its userinfo.
  */
@@ -64,8 +65,20 @@ function matchesNoProxy(host: string, port: string, noProxy: string): boolean {
     .split(/[\s,]+/)
     .filter(Boolean)
     .some((entry) => {
+      if (entry.includes('/')) return isInRange(host, entry)
       const [, name = entry, entryPort = port] = /^(\[.*\]|[^:]*)(?::(\d+))?$/.exec(entry) ?? []
       const domain = name.replace(/^\[|\]$/g, '').replace(/^\*?\./, '')
       return entryPort === port && (name === '*' || host === domain || host.endsWith(`.${domain}`))
     })
+}
+
+/** As in curl, a host name is not resolved, and a malformed range matches nothing. */
+function isInRange(host: string, range: string): boolean {
+  const [, network = '', bits] = /^\[?(.*?)\]?\/(\d+)$/.exec(range) ?? []
+  const version = isIP(host)
+  if (version === 0 || isIP(network) !== version || Number(bits) > (version === 4 ? 32 : 128)) return false
+  const family = version === 4 ? 'ipv4' : 'ipv6'
+  const list = new BlockList()
+  list.addSubnet(network, Number(bits), family)
+  return list.check(host, family)
 }

@@ -28,6 +28,15 @@ describe('a proxy', () => {
     ['https://mq', {https_proxy: proxy, NO_PROXY: 'mq:443'}, undefined],
     ['http://[fd00::5]:15672', {http_proxy: proxy, NO_PROXY: 'fd00::5'}, undefined],
     ['http://[fd00::5]:15672', {http_proxy: proxy, NO_PROXY: '[fd00::5]:15672'}, undefined],
+    ['http://10.1.2.3:15672', {http_proxy: proxy, NO_PROXY: 'mq, 10.0.0.0/8'}, undefined],
+    ['http://172.31.0.1', {http_proxy: proxy, NO_PROXY: '172.16.9.9/12'}, undefined],
+    ['http://172.32.0.1', {http_proxy: proxy, NO_PROXY: '172.16.0.0/12'}, 'http_proxy'],
+    ['http://10.1.2.3', {http_proxy: proxy, NO_PROXY: '10.1.2.3/32'}, undefined],
+    ['http://10.example', {http_proxy: proxy, NO_PROXY: '0.0.0.0/0'}, 'http_proxy'],
+    ['http://10.1.2.3', {http_proxy: proxy, NO_PROXY: '10.0.0.0/33,10.0.0.0/,10/8,/,10.0.0.0/x,::/0'}, 'http_proxy'],
+    ['http://[fd00::5]:15672', {http_proxy: proxy, NO_PROXY: 'FD00::/8'}, undefined],
+    ['http://[fd00::5]', {http_proxy: proxy, NO_PROXY: '[fd00::]/64'}, undefined],
+    ['http://[fd00::5]', {http_proxy: proxy, NO_PROXY: 'fe80::/10,fd00::/129,0.0.0.0/0'}, 'http_proxy'],
   ]
   for (const [url, env, variable] of cases) {
     it(`of ${JSON.stringify(env)} ${variable ? 'applies' : 'does not apply'} to ${url}`, () =>
