@@ -102,6 +102,7 @@ export class Printer {
       terminal: stdout.isTTY || hasUntrustedInput,
       color: stdout.hasColor,
       isPlain: this.isPlain,
+      keepsFormulas: options.isCompatibilityMode,
       list: this.formatterName === 'aligned' ? list : undefined,
     }
   }

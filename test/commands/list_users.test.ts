@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 
 import {testList} from '../helpers/base_commands.js'
 import {management, mockWhoami} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {run, runAs} from '../helpers/run.js'
 
 const get = () => management().get('/api/users').query({columns: 'name,tags'})
 const users = [
@@ -40,5 +40,19 @@ describe('list_users', () => {
     mockWhoami(['management'])
     const stderr = "Note: the list is limited to objects visible to user 'guest': check as a monitoring user.\n"
     expect(await run('list_users', '-q')).toEqual({exitCode: 0, stdout: '\n', stderr})
+  })
+})
+
+describe('list_users --formatter csv', () => {
+  it.each([
+    ['rmqctl', `"'=1+1"`],
+    ['rabbitmqctl', '"=1+1"'],
+  ])('under the name %s prints a formula as %s', async (program, cell) => {
+    management()
+      .get('/api/users')
+      .query(true)
+      .reply(200, [{name: '=1+1', tags: []}])
+    const {stdout} = await runAs(program, {}, 'list_users', '--formatter', 'csv')
+    expect(stdout).toBe(`"user","tags"\n${cell},"[]"\n`)
   })
 })

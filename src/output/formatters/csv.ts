@@ -1,4 +1,4 @@
-import {getPairs, isList, type Row, type Term} from '../../lib/erlang/term.js'
+import {getPairs, isList, isNumber, type Row, type Term} from '../../lib/erlang/term.js'
 import {formatCell} from '../cell.js'
 import {escapeLineForTerminal} from '../terminal.js'
 import type {FormatOptions} from './formatter.js'
@@ -32,5 +32,10 @@ function formatField(term: Term, options: FormatOptions): string {
 
 const quote = (content: string) => `"${content.replaceAll('"', '""')}"`
 
-const toText = (term: Term, {terminal}: FormatOptions) =>
-  terminal ? escapeLineForTerminal(formatCell(term)) : formatCell(term)
+/** A spreadsheet runs such a cell as a formula even if it is quoted, and may skip white space before the sign. */
+const formulaPattern = /^\s*[=+\-@]/
+
+function toText(term: Term, {terminal, keepsFormulas}: FormatOptions): string {
+  const text = terminal ? escapeLineForTerminal(formatCell(term)) : formatCell(term)
+  return keepsFormulas || isNumber(term) || !formulaPattern.test(text) ? text : `'${text}`
+}

@@ -19,6 +19,8 @@ export interface FormatOptions extends ListPart {
   color: boolean
   /** Whether JSON and YAML print a missing value as `null`, instead of rabbitmqctl's `""`. */
   isPlain?: boolean
+  /** Whether CSV leaves text that a spreadsheet would run as a formula unchanged, as rabbitmqctl does. */
+  keepsFormulas?: boolean
   list?: AlignedListOptions | undefined
 }
 

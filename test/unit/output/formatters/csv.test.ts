@@ -14,7 +14,7 @@ const values: [Term, string][] = [
   [[97, 98], '97,98\r\n\n'],
   [[map({a: 1})], '#{a => 1}\r\n\n'],
   [[[pair('x', 1)]], '"[{x, 1}]"\r\n\n'],
-  [['a,b', 'a"b', 'a\nb', 'a\rb', ' a ', '=1+1'], '"a,b","a""b","a\nb","a\rb", a ,=1+1\r\n\n'],
+  [['a,b', 'a"b', 'a\nb', 'a\rb', ' a ', '=1+1'], `"a,b","a""b","a\nb","a\rb", a ,'=1+1\r\n\n`],
 ]
 
 const lists: [Row[], string][] = [
@@ -44,6 +44,15 @@ describe('csv', () => {
       expect(formatValue(term, pipeOptions)).toBe(text)
     })
   }
+
+  it.each(['=1+1', '+1', '-1', '@SUM(A1)', '\t=1', '\r=1'])('keeps a spreadsheet from running the text %j', (name) => {
+    expect(formatRows([row({name})], pipeOptions)).toBe(`"name"\n"'${name}"\n`)
+  })
+
+  it('leaves numbers and other text unchanged', () => {
+    const rows = [row({a: -1, b: float(-0.5), c: -(2n ** 63n), d: 'a=b', e: "'a"})]
+    expect(formatRows(rows, pipeOptions)).toContain(`\n"-1","-0.5","-9223372036854775808","a=b","'a"\n`)
+  })
 
   it('prints a sentence, where rabbitmqctl fails', () => {
     expect(formatValue('Ping succeeded', pipeOptions)).toBe('Ping succeeded\n')
