@@ -1,7 +1,7 @@
 import {chmodSync, rmSync, statSync, writeFileSync} from 'node:fs'
 
 import nock from 'nock'
-import {describe, expect, it, onTestFinished} from 'vitest'
+import {describe, expect, it, onTestFinished, vi} from 'vitest'
 import {CertificateAuthority} from '../helpers/certificates.js'
 import {
   acceptToken,
@@ -31,6 +31,33 @@ describe('login', () => {
     if (process.platform !== 'win32') expect(listFiles().map((file) => statSync(file).mode & 0o777)).toEqual([0o600])
     expectUsersWith('first')
     expect(await run('list_users')).toMatchObject({exitCode: 0})
+  })
+
+  it.each<[number, string | object, Record<string, string>, number]>([
+    [429, {error: 'slow_down'}, {}, 5010],
+    [429, '<html>', {}, 5010],
+    [503, '', {'retry-after': '3'}, 3000],
+    [503, '<html>', {}, 10],
+    [502, '', {}, 10],
+  ])('keeps polling after %d %j with %j', async (status, body, headers, delayMs) => {
+    // openid-client waits with the global timer.
+    const delays: number[] = []
+    const original = setTimeout
+    const spy = vi.spyOn(globalThis, 'setTimeout').mockImplementation((callback, ms = 0) => {
+      const isPolling = `${callback}`.includes('waitStep')
+      if (isPolling) delays.push(ms)
+      return original(callback, isPolling ? 0 : ms)
+    })
+    onTestFinished(() => spy.mockRestore())
+    mockDeviceCode().post('/token').reply(status, body, headers).post('/token').reply(200, toTokenResponse('first'))
+    acceptToken('first').get('/api/whoami').reply(200, {name: 'alice', tags: []})
+    expect(await run('login')).toMatchObject({exitCode: 0})
+    expect(delays.slice(1).reduce((sum, ms) => sum + ms)).toBeCloseTo(delayMs)
+  })
+
+  it('stops polling after an error of the issuer', async () => {
+    mockDeviceCode().post('/token').reply(500)
+    expect(await run('login')).toMatchObject({exitCode: 69, stderr: expect.stringContaining('returned 500')})
   })
 
   it('stores nothing if the login is denied', async () => {

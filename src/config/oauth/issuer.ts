@@ -169,7 +169,8 @@ export class Issuer {
   /** Uses the configured CAs and proxy, but not --ssh, --kubernetes, --insecure, --cert or custom headers. */
   readonly #fetch: openid.CustomFetch = async (address, {method, headers, body}) => {
     const url = new URL(address)
-    this.#rememberSecrets(headers.authorization, new URLSearchParams(`${body}`))
+    const form = new URLSearchParams(`${body}`)
+    this.#rememberSecrets(headers.authorization, form)
     const {env} = this.#context
     const route = await resolveProxy(url, this.#layers, env)
     // The issuer is often public, although the broker has a private CA.
@@ -208,6 +209,8 @@ export class Issuer {
         return pool.destroy()
       })
     const {status, header, bytes} = response
+    if (form.has('device_code') && [429, 502, 503, 504].includes(status))
+      return keepPolling(status, header('retry-after'))
     if (status >= 500 || status === 429 || status === 408)
       throw new ToolError(`${this.#label} returned ${status}.`, 'unavailable')
     // After a challenge, openid-client would ignore the error in a JSON body.
@@ -215,6 +218,15 @@ export class Issuer {
     const responseHeaders = names.filter(header).map((name) => [name, header(name)])
     return new Response(bytes.length > 0 ? bytes : null, {status, headers: Object.fromEntries(responseHeaders)})
   }
+}
+
+/**
+ * Returns a response after which openid-client polls again. It would give up after a gateway's 429 without `slow_down`,
+ * or a 503 without `Retry-After`.
+ */
+function keepPolling(status: number, retryAfter = ''): Response {
+  const error = status === 429 ? 'slow_down' : 'authorization_pending'
+  return Response.json({error}, {status: 400, headers: {'retry-after': retryAfter}})
 }
 
 /**
