@@ -1,4 +1,4 @@
-import {hostname} from 'node:os'
+import {hostname, networkInterfaces} from 'node:os'
 import {isLoopback} from '../client/http/options.js'
 import {findSetting, type SettingsLayer} from './layers.js'
 import {qualifyNodeName} from './node_name.js'
@@ -27,8 +27,13 @@ export function explainRemoteTarget(layers: readonly SettingsLayer[]): string | 
   const node = findSetting(layers, 'node')
   if (!node?.value || node.layer.kind !== 'flags') return undefined
   const [, host = ''] = qualifyNodeName(node.value).split('@')
-  const isOwnHost = isLoopback(host) || [hostname(), hostname().split('.')[0]].includes(host)
-  return isOwnHost ? undefined : `${node.source} names another host`
+  return isOwnHost(host.toLowerCase()) ? undefined : `${node.source} names another host`
+}
+
+function isOwnHost(host: string): boolean {
+  const name = hostname().toLowerCase()
+  if (isLoopback(host) || host === name || host === name.split('.')[0]) return true
+  return Object.values(networkInterfaces()).some((addresses) => addresses?.some(({address}) => address === host))
 }
 
 /** @throws UsageError (64) or ConfigError (78) if `via` is `local`, but the API is remote or behind a tunnel */

@@ -9,6 +9,7 @@ import {parseHeaders} from './headers.js'
 import {type ConnectionFlags, findSetting, parseBoolean, type SettingsLayer, type SourcedValue} from './layers.js'
 import {localVia} from './local_via.js'
 import {qualifyNodeName, resolveNodeNameWithUrl} from './node_name.js'
+import {resolveLogin} from './node_url.js'
 import {resolveProxy} from './proxies.js'
 import {findTlsFiles, readLayers} from './sources.js'
 import {
@@ -183,7 +184,7 @@ async function resolveTargets(
   for (const urlSource of urlSources) {
     const {url} = urlSource.address
     const route: Pick<Target, 'proxy' | 'tunnel'> = tunnel ? {tunnel} : await resolveProxy(url, layers, context.env)
-    const login = await resolver.resolve(layers, urlSource)
+    const login = await resolveLogin(layers, urlSource, resolver, route.tunnel)
     targets.push({
       url,
       login,

@@ -1,5 +1,6 @@
 import * as overview from '../../client/api/overview.js'
 import {findDenial} from '../../client/api/session/denials.js'
+import {UrlRequired} from '../../config/node_url.js'
 import {HttpError, isTransient, MissingFromApi, TimedOut, ToolError, UsageError} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'
 import type {Connection} from '../connection/connection.js'
@@ -183,6 +184,7 @@ export class NodeTool {
 
 /** Why the management API is unreachable, as a clause; `undefined` for any other error. */
 function describeApiFailure(error: unknown): string | undefined {
+  if (error instanceof UrlRequired) return error.summary
   if (!(error instanceof ToolError) || !isTransient(error)) return undefined
   if (HttpError.is(error, 429) || (error instanceof TimedOut && error.limit === 'deadline')) return undefined
   return error.summary

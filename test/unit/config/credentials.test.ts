@@ -108,9 +108,9 @@ describe('credentials without any URL', () => {
   }
 
   it('of a profile are not used for the host of --node, but those of the environment are', async () => {
-    const extra = {flags: {node: 'rabbit@mq'}}
-    expect(await showLogins({default: alice}, extra)).toBe('guest:guest@mq:15672')
-    expect(await showLogins({environment: alice}, extra)).toBe('alice:a-secret@mq:15672')
+    const extra = {flags: {node: 'rabbit@mq.localhost'}}
+    expect(await showLogins({default: alice}, extra)).toBe('guest:guest@mq.localhost:15672')
+    expect(await showLogins({environment: alice}, extra)).toBe('alice:a-secret@mq.localhost:15672')
   })
 })
 
