@@ -64,6 +64,8 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
 
   protected override validate() {
     if (this.selection && this.flags.force) throw new UsageError('--force applies to a single queue: specify its name')
+    if (this.flags['if-exists'] && this.flags.force)
+      throw new UsageError("--force needs the node's CLI tool, which has no --if-exists: omit one of them")
     if (this.args.queue_name === '') throw UsageError.badArgument('queue name cannot be an empty string')
   }
 

@@ -6,7 +6,8 @@ import {formatShovelNotFound} from '../cli/views/links.js'
 import * as shovels from '../client/api/shovels.js'
 import {nodeSupports} from '../client/api/versions.js'
 import {ShovelNotFound} from '../client/broker_errors.js'
-import {HttpError, NoSuchObject} from '../lib/errors.js'
+import {NoSuchObject, ToolError} from '../lib/errors.js'
+import {isObject} from '../lib/json.js'
 
 export default class DeleteShovel extends ApiCommand<typeof DeleteShovel> {
   static override summary = 'Delete a dynamic shovel'
@@ -14,13 +15,12 @@ export default class DeleteShovel extends ApiCommand<typeof DeleteShovel> {
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders to-archive']
   static override section = 'Shovel plugin'
   static override guides = ['shovel']
-  static override limitation = 'the API cannot delete a protected shovel'
   static override access = 'the policymaker tag and access to the virtual host'
   static override verifyWith = 'shovel_status'
   static override args = {name: Args.string({required: true, description: 'Name of the shovel to delete'})}
   static override flags = {
     ...vhost,
-    force: Flags.boolean({summary: 'Delete it even if it is protected; needs --via'}),
+    force: Flags.boolean({summary: 'Delete it even if it is protected'}),
     ...ifExistsFlag,
   }
   static override effect = 'write' as const
@@ -31,16 +31,23 @@ export default class DeleteShovel extends ApiCommand<typeof DeleteShovel> {
 
   protected override async work() {
     const {vhost, force} = this.flags
-    if (force) await this.via.prefer('cannot force a deletion')
     try {
-      await shovels.remove(this.client, vhost, this.args.name)
+      await shovels.remove(this.client, vhost, this.args.name, force ? undefined : this.#assertUnprotected)
     } catch (error) {
-      if (force && HttpError.is(error, 400, 401, 403))
-        this.io.alert('Note: the management API cannot force a deletion: set --via to do so.')
       if (!(error instanceof ShovelNotFound)) throw error
       const mentionsParameter = await nodeSupports(this.client, 'cliDeletesShovelParameter')
       const message = formatShovelNotFound(await this.node.getName(), vhost, mentionsParameter)
       throw new NoSuchObject(message, 'unavailable', {layout: 'block'})
     }
+  }
+
+  /** Only RabbitMQ 4.2 and later accept `internal`. The text is that of their rabbitmqctl. */
+  readonly #assertUnprotected = ({internal, internal_owner: owner}: shovels.ShovelDefinition): void => {
+    if (internal !== true) return
+    const advice = isObject(owner)
+      ? ` It was declared as protected, delete it with --force or delete its owner entity instead: ${owner.kind} '${owner.name}' in vhost '${owner.virtual_host}'`
+      : ''
+    const reason = `Cannot delete protected shovel '${this.args.name}' in virtual host '${this.flags.vhost}'.${advice}`
+    throw ToolError.block(`{:amqp_error, :resource_locked, ~c${JSON.stringify(reason)}, :none}`, 'unavailable')
   }
 }

@@ -57,10 +57,25 @@ describe('delete_shovel', () => {
     }
   }
 
-  it('ignores --force if the API deletes the shovel', async () => {
-    get().reply(200, {})
+  it.each([
+    [undefined, `'orders'.", :none}`],
+    [{virtual_host: 'a', kind: 'queue', name: 'q'}, `its owner entity instead: queue 'q' in vhost 'a'", :none}`],
+  ])('refuses a protected shovel with the owner %j', async (owner, ending) => {
+    get().reply(200, {value: {internal: true, internal_owner: owner}})
+    const {exitCode, stderr} = await run(...argv, '--if-exists')
+    expect(exitCode).toBe(69)
+    expect(stderr).toContain(`Error:\n{:amqp_error, :resource_locked, ~c"Cannot delete protected shovel 's' in`)
+    expect(stderr).toContain(ending)
+  })
+
+  it.each([
+    [false, []],
+    [true, ['--force']],
+    [true, ['--force', '--if-exists']],
+  ])('deletes a shovel whose internal is %s with %j', async (internal, options) => {
+    get().reply(200, {value: {internal}})
     remove().reply(204)
-    expect(await run('-q', ...argv, '--force')).toEqual({
+    expect(await run('-q', ...argv, ...options)).toEqual({
       exitCode: 0,
       stdout: '',
       stderr: '',

@@ -1,4 +1,4 @@
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, inject, it, onTestFinished} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
 import {waitForBroker} from '../helpers/live/clients.js'
@@ -6,6 +6,7 @@ import {compareOutcomes, compareRows, type ParityCase, pollComparison, stripUsag
 import {emptyVhost} from '../helpers/live/empty_vhost.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const isOld = inject('version') === '3.10.8'
 /** `shovel_status` of 4.1.3 omits all shovels. */
@@ -110,7 +111,7 @@ describe('side by side: no links', () => {
     {args: ['delete_shovel', 'nosuch']},
     {args: ['delete_shovel', '-p', 'nosuch', 'nosuch', '-q']},
     {args: ['delete_shovel', '-p', 'nosuch', 'no "such" ä', '--formatter', 'json']},
-    // The usage line of 4.3 has --force, which the API cannot do.
+    // The usage line of 4.3 has --force.
     {args: ['delete_shovel'], normalize: stripUsage},
     {args: ['delete_shovel', 'a', 'b'], normalize: stripUsage},
     {args: ['restart_shovel', 'nosuch']},
@@ -209,6 +210,31 @@ describe('side by side: running shovels', () => {
       expect(outcomes[1]).toEqual(outcomes[0])
     })
   }
+})
+
+describe.runIf(isVersionAtLeast('4.2.5'))('a protected shovel', () => {
+  const name = 'lnk "protected"'
+  const owned = {internal_owner: {virtual_host: vhost, kind: 'queue', name: 'lnk owner'}}
+
+  it.each<[string[], object, number]>([
+    [['delete_shovel'], {}, 1],
+    [['delete_shovel'], owned, 1],
+    [['delete_shovel', '--formatter', 'json'], owned, 1],
+    [['delete_shovel', '--force'], owned, 0],
+    [['clear_parameter', 'shovel'], {}, 0],
+  ])('%j with %j leaves %i', async (args, fields, count) => {
+    const parameterPath = `/parameters/shovel/${v}/${encodeURIComponent(name)}`
+    onTestFinished(async () => void (await callApi(broker, 'DELETE', parameterPath)))
+    const ends = {'src-uri': uri, 'src-queue': 'lnk from', 'dest-uri': uri, 'dest-queue': 'lnk to'}
+    const outcomes = []
+    for (const run of [runRabbitmqctl, runRmqctl]) {
+      await put(parameterPath, {value: {...ends, internal: true, ...fields}})
+      await expect.poll(() => get(`/shovels/${v}`)).toMatchObject([{state: 'running'}])
+      outcomes.push(await run(broker, [...args, '-p', vhost, name]))
+      expect(await get('/parameters/shovel')).toHaveLength(count)
+    }
+    expect(outcomes[1]).toEqual(outcomes[0])
+  })
 })
 
 describe('delete_shovel', () => {

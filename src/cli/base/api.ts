@@ -90,8 +90,6 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     this.explicitVhost = this.flags.vhost
     if (this.explicitVhost !== undefined && this.statics.isForAllVhosts)
       throw new UsageError(`${name} applies to all virtual hosts: omit --vhost.`)
-    if (options.has('if-exists') && options.has('force'))
-      throw new UsageError("--force needs the node's CLI tool, which has no --if-exists: omit one of them")
   }
 
   override async run(): Promise<void> {

@@ -222,17 +222,36 @@ function explainRejection(reason: string): string {
 }
 
 /** Whether a dynamic shovel exists: `GET /api/parameters/shovel/{vhost}/{name}`. */
-export async function isDefined(client: HttpClient, vhost: string, name: string): Promise<boolean> {
-  const find = () => ignoreNotFound(client.get(path`/parameters/shovel/${vhost}/${name}`))
+export const isDefined = async (client: HttpClient, vhost: string, name: string): Promise<boolean> =>
+  (await findParameter(client, vhost, name)) !== undefined
+
+function findParameter(
+  client: HttpClient,
+  vhost: string,
+  name: string,
+): Promise<{value?: ShovelDefinition} | undefined> {
+  const find = () => ignoreNotFound(client.get<{value?: ShovelDefinition}>(path`/parameters/shovel/${vhost}/${name}`))
   // The broker looks a parameter up twice, and responds with 500 if a shovel deletes itself in between (3.10.8, 4.2.5).
-  return (await find().catch(onStatus([500], find))) !== undefined
+  return find().catch(onStatus([500], find))
 }
 
-/** Deletes a dynamic shovel: `DELETE /api/parameters/shovel/{vhost}/{name}`. Throws ShovelNotFound (69). */
-export async function remove(client: HttpClient, vhost: string, name: string): Promise<void> {
+/**
+ * Deletes a dynamic shovel: `DELETE /api/parameters/shovel/{vhost}/{name}`, which ignores that a shovel is protected.
+ *
+ * @param check receives the definition, and throws to prevent the deletion
+ * @throws ShovelNotFound (69)
+ */
+export async function remove(
+  client: HttpClient,
+  vhost: string,
+  name: string,
+  check?: (definition: ShovelDefinition) => void,
+): Promise<void> {
   // On 4.x `/shovels/vhost/{vhost}/{name}` responds with 204 to an unknown name, and restarts a shovel whose name
   // contains `/restart`.
-  if (!(await isDefined(client, vhost, name))) throw new ShovelNotFound(name)
+  const parameter = await findParameter(client, vhost, name)
+  if (!parameter) throw new ShovelNotFound(name)
+  check?.(parameter.value ?? {})
   try {
     await client.delete(path`/parameters/shovel/${vhost}/${name}`)
   } catch (error) {
