@@ -31,6 +31,8 @@ export default class AuthenticateUser extends ActionCommand<typeof AuthenticateU
     const {username} = this.args
     const password = this.args.password ?? (await readPassword(this.context, 'Password: ', this.printer.isQuiet))
     if (password === undefined) throw missingPasswordError('software')
+    // The CLI tool could not read the password again.
+    if (this.args.password === undefined) this.via.fallbackFor = undefined
     if (await users.verifyPassword(this.client, username, password)) return 'Success'
     const reason = password === '' ? blankPasswordReason : '- invalid credentials'
     const text = `Error: failed to authenticate user "${username}"\nuser '${username}' ${reason}`

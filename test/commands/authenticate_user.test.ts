@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {management} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {management, mockOverview} from '../helpers/management.js'
+import {run, withStreams} from '../helpers/run.js'
 
 const argv = ['authenticate_user', 'alice', 's3cret']
 const banner = 'Authenticating user "alice" ...\n'
@@ -50,6 +50,31 @@ describe('authenticate_user', () => {
       }
     })
   }
+
+  describe('under management.disable_basic_auth', () => {
+    const refuse = () =>
+      loggedIn().reply(401, {error: 'not_authorised', reason: 'HTTP access denied: basic auth disabled'})
+    const via = ['--via', '/no/such/program']
+    const stderr = expect.stringMatching(/^Error: the management API cannot check a password, .* --via-always\.\n$/)
+
+    it('does not call the password invalid', async () => {
+      refuse()
+      expect(await run(...argv)).toEqual({exitCode: 69, stdout: banner, stderr})
+    })
+
+    it('falls back to --via', async () => {
+      mockOverview('4.2.5')
+      refuse()
+      expect((await run(...argv, ...via)).stderr).toContain('there is no such program')
+    })
+
+    it('does not fall back once it has read the password from standard input', async () => {
+      mockOverview('4.2.5')
+      refuse()
+      const outcome = await withStreams({stdin: 's3cret\n'}).run('authenticate_user', 'alice', ...via)
+      expect(outcome).toMatchObject({exitCode: 69, stderr})
+    })
+  })
 
   it('reports that a blank password is prohibited', async () => {
     loggedIn('alice', '').reply(401, {reason: 'Not_Authorized'})

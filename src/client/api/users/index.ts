@@ -208,9 +208,15 @@ export async function remove(client: HttpClient, name: string): Promise<void> {
 /**
  * Whether a password is correct, by authenticating with it: `GET /api/whoami`. The broker checks the password first, so
  * a rejection for a missing management tag or a loopback restriction means that it is correct.
+ *
+ * @throws MissingFromApi (69) under `management.disable_basic_auth`, which refuses every password unchecked
  */
 export async function verifyPassword(client: HttpClient, username: string, password: string): Promise<boolean> {
-  const isPasswordAccepted = ({reason}: HttpError) => /not management user|localhost/i.test(reason)
+  const isPasswordAccepted = ({reason}: HttpError) => {
+    if (!/basic auth disabled/i.test(reason)) return /not management user|localhost/i.test(reason)
+    const limitation = 'the management API cannot check a password, because management.disable_basic_auth is set'
+    throw new MissingFromApi(limitation, "use the node's CLI tool with --via and --via-always")
+  }
   const request = client.withCredentials({username, password}).get('/whoami')
   return request.then(() => true, onStatus([401], isPasswordAccepted))
 }
