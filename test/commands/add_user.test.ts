@@ -86,14 +86,16 @@ describe('add_user', () => {
     expect(outcome).toEqual({exitCode: 70, stdout: '', stderr})
   })
 
-  it('reports what happened if another client created the user meanwhile', async () => {
+  it.each([
+    [412, ''],
+    [400, {error: 'bad_request', reason: '{user_already_exists,<<"alice">>}'}],
+  ])('reports that the user exists if another client has created it meanwhile (%i)', async (status, body) => {
     getUser().reply(404, notFound)
-    put().reply(204)
+    put().matchHeader('if-none-match', '*').reply(status, body)
     expect(await run('add_user', 'alice', 's3cret')).toEqual({
       exitCode: 70,
       stdout: banner,
-      stderr:
-        "Error: another client created user 'alice' at the same time: the user now has the password given here and no tags.\n",
+      stderr: 'Error:\nUser "alice" already exists\n',
     })
   })
 

@@ -94,11 +94,16 @@ describe('set_vhost_tags', () => {
     expect(await run(...argv, '--formatter', 'json')).toEqual({exitCode: 65, stdout: '', stderr})
   })
 
-  it('reports that the vhost was deleted meanwhile', async () => {
+  it('does not recreate a vhost that was deleted meanwhile', async () => {
     getVhost().reply(200, {metadata})
-    put({description: 'kept', tags: ['a', 'b,c'], default_queue_type: 'quorum'}).reply(201)
-    const stderr =
-      "Error: another client deleted virtual host 'orders' at the same time: it exists again, but it is empty.\n"
-    expect(await run(...argv)).toEqual({exitCode: 70, stdout: banner, stderr})
+    put({description: 'kept', tags: ['a', 'b,c'], default_queue_type: 'quorum'})
+      .matchHeader('if-match', '*')
+      .reply(412)
+    mockWhoami(['administrator'])
+    expect(await run(...argv)).toEqual({
+      exitCode: 65,
+      stdout: banner,
+      stderr: 'Error:\nVirtual host "orders" does not exist\n',
+    })
   })
 })

@@ -19,7 +19,7 @@ interface AttemptOptions {
 }
 
 /** The HTTP statuses that prove that the broker has not applied a write. */
-const refusalStatuses = [401, 403, 404, 429]
+const refusalStatuses = [401, 403, 404, 412, 429]
 
 const mayHaveTakenEffect = (attempt: RequestAttempt) =>
   attempt.response ? !refusalStatuses.includes(attempt.response.status) : attempt.wasSent

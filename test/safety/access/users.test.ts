@@ -151,14 +151,6 @@ describe('a concurrent change', () => {
     expect(await apply(proxy, users)).toMatchObject({exitCode: 0})
     expect(requests).toEqual(['PUT /api/user-limits/alice/max-channels'])
   })
-
-  it('that deletes the user is reported', async () => {
-    const proxy = await changingAfter(/^GET \/api\/users\/alice/, () => send('DELETE', '/users/alice'))
-    expect(await runRmqctl(proxy, ['set_user_tags', 'alice', 'a'])).toMatchObject({
-      exitCode: 70,
-      stderr: expect.stringContaining("another client deleted user 'alice'"),
-    })
-  })
 })
 
 describe('a change of the caller', () => {

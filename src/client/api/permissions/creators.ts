@@ -88,12 +88,13 @@ async function resetPermissions(
         if (!isFullAccess(await client.get<Grant>(permissionsPath))) throw new AlreadyApplied()
       })
       const guarded = client.withGuard(guard)
-      await (permissions ? guarded.put(permissionsPath, permissions) : guarded.delete(permissionsPath))
+      const headers = {'if-match': '*'}
+      await (permissions ? guarded.put(permissionsPath, permissions, {headers}) : guarded.delete(permissionsPath))
     } catch (error) {
       if (error instanceof AlreadyApplied) return
       if (!(error instanceof ToolError)) throw error
-      // The virtual host was not created, or the caller is not an internal user and got no permissions.
-      if (HttpError.is(error, 400, 404)) return
+      // The virtual host was not created, the caller is not an internal user and got no permissions, or they were cleared.
+      if (HttpError.is(error, 400, 404, 412)) return
       failedVhosts.add(vhost)
       cause ??= error
     }

@@ -109,10 +109,9 @@ export async function exists(client: HttpClient, name: string): Promise<boolean>
 }
 
 /**
- * Creates a user without tags: `GET`, then `PUT /api/users/{name}`, which would overwrite an existing user.
+ * Creates a user without tags: `GET`, then `PUT /api/users/{name}` with `If-None-Match: *`.
  *
  * @throws UserExists (70)
- * @throws ToolError (70) if the user was created concurrently
  */
 export async function create(client: HttpClient, name: string, password: Password): Promise<void> {
   const userPath = path`/users/${name}`
@@ -123,15 +122,15 @@ export async function create(client: HttpClient, name: string, password: Passwor
     if (!(await exists(client, name))) return 'undone'
     return (await hasSamePassword(client, name, password)) ? 'done' : 'unknown'
   }
-  const status = await client
-    .withGuard(guard)
-    .put(userPath, {...password, tags: ''}, {outcomeIfLost})
-    .catch(explainRejectedPassword(client))
-  if (status !== 201) {
-    throw new ToolError(
-      `another client created user '${name}' at the same time: the user now has the password given here and no tags.`,
-      'software',
-    )
+  try {
+    await client
+      .withGuard(guard)
+      .put(userPath, {...password, tags: ''}, {headers: {'if-none-match': '*'}, outcomeIfLost})
+  } catch (error) {
+    // The broker tests the condition first, and responds with 400 if another request is creating the user by then.
+    if (error instanceof HttpError && (error.status === 412 || error.brokerCause === 'userExists'))
+      throw new UserExists(name)
+    await explainRejectedPassword(client)(error)
   }
 }
 
@@ -164,7 +163,7 @@ const hasSamePassword = async (client: HttpClient, name: string, password: Passw
  * them.
  *
  * @throws UserNotFound (69)
- * @throws ToolError (65) if the API would trim or corrupt a tag, (70) if the user was deleted concurrently
+ * @throws ToolError (65) if the API would trim or corrupt a tag
  */
 export const setPassword = (client: HttpClient, name: string, password: Password): Promise<void> =>
   update(client, name, async () => {
@@ -179,7 +178,7 @@ export const setPassword = (client: HttpClient, name: string, password: Password
  * otherwise clear the password.
  *
  * @throws UserNotFound (69)
- * @throws ToolError (65) if the API would trim or corrupt a tag, (70) if the user was deleted concurrently
+ * @throws ToolError (65) if the API would trim or corrupt a tag
  * @throws MissingFromApi (69) if the API does not return the hash
  */
 export async function setTags(client: HttpClient, name: string, tags: string[]): Promise<void> {
@@ -191,14 +190,10 @@ export async function setTags(client: HttpClient, name: string, tags: string[]):
   })
 }
 
-async function update(client: HttpClient, name: string, buildBody: () => Promise<JsonObject>): Promise<void> {
-  if ((await readModifyWrite(client, path`/users/${name}`, buildBody).catch(explainRejectedPassword(client))) !== 201)
-    return
-  throw new ToolError(
-    `another client deleted user '${name}' at the same time: the user exists again, but has no permissions.`,
-    'software',
-  )
-}
+const update = (client: HttpClient, name: string, buildBody: () => Promise<JsonObject>): Promise<void> =>
+  readModifyWrite(client, path`/users/${name}`, buildBody)
+    .catch(translateStatus({412: () => new UserNotFound(name)}))
+    .catch(explainRejectedPassword(client))
 
 /** Deletes a user: `DELETE /api/users/{name}`. Throws UserNotFound (69). */
 export async function remove(client: HttpClient, name: string): Promise<void> {

@@ -1,6 +1,6 @@
 import {isDeepStrictEqual} from 'node:util'
 import {clock} from '../../../lib/clock.js'
-import {HttpError, ignoreError, MissingFromApi, ToolError, translateStatus} from '../../../lib/errors.js'
+import {HttpError, ignoreError, ignoreStatus, MissingFromApi, ToolError, translateStatus} from '../../../lib/errors.js'
 import {listVhostFeatures} from '../../../model/required_features.js'
 import type {HttpClient} from '../../http/client.js'
 import {AlreadyApplied} from '../../http/guards.js'
@@ -50,13 +50,15 @@ export async function create(
   const body = {description, tags, default_queue_type: type, defaultqueuetype: type}
   // An import into 3.8.19 would set the description to `undefined`.
   const isImportable = await nodeSupports(client, 'vhostMetadataUpdate')
-  // Both requests would overwrite the metadata of a virtual host that another client has created.
+  // An import cannot be conditional, and would overwrite the metadata of a virtual host that another client has created.
   const assertAbsent = async () => {
     if (await exists(client, name)) throw new AlreadyApplied()
   }
   const guarded = client.withGuard(repeatAfterDelay(client, assertAbsent, checkedAt))
   const send = async (outcomeIfLost: () => Promise<ChangeOutcome>) => {
-    if (!isImportable) return guarded.put(vhostPath, body, {outcomeIfLost})
+    const put = (sender: HttpClient) =>
+      sender.put(vhostPath, body, {headers: {'if-none-match': '*'}, outcomeIfLost}).catch(ignoreStatus(412))
+    if (!isImportable) return put(guarded)
     const importError = await guarded.post('/definitions', {vhosts: [definition]}, {outcomeIfLost}).then(
       () => undefined,
       (error: unknown) => {
@@ -68,7 +70,7 @@ export async function create(
     const isCreated = await exists(client, name).catch(() => !importError)
     if (isCreated && importError) throw importError
     // At `vhost_max`, the import of 3.13.7 responds with 204 and that of 4.2.5 with an Erlang term. A PUT gets the reason.
-    return isCreated || client.put(vhostPath, body, {outcomeIfLost}).catch(explainVhostLimit)
+    return isCreated || put(client).catch(explainVhostLimit)
   }
   await createVhosts(client, [name], send, keepsGrant).catch(ignoreError(AlreadyApplied))
 }
@@ -90,26 +92,20 @@ export interface VhostChange extends VhostMetadata {
  *
  * @throws VhostNotFound (65)
  * @throws ToolError (65) if the API would trim or corrupt a tag, (69) if the RabbitMQ version cannot change the default
- *   queue type or the API does not return the metadata, (70) if the virtual host was deleted concurrently
+ *   queue type or the API does not return the metadata
  */
 export async function update(client: HttpClient, name: string, change: VhostChange): Promise<void> {
   const vhostPath = path`/vhosts/${name}`
   await assertStorableTags(client, 'vhost', change.tags ?? [])
   await assertSupported(client, listVhostFeatures(change, 'update'))
-  const status = await readModifyWrite(client, vhostPath, async () => {
+  await readModifyWrite(client, vhostPath, async () => {
     const current = await getMetadata(client, name)
     const body = {...current, ...change}
     // After any PUT without a type, 3.13.7 reports `undefined`. Sending `classic` would change the arguments of new queues.
     if (!body.default_queue_type && isDeepStrictEqual(body, current)) return undefined
     await assertStorableTags(client, 'vhost', body.tags)
     return body
-  })
-  if (status === 201) {
-    throw new ToolError(
-      `another client deleted virtual host '${name}' at the same time: it exists again, but it is empty.`,
-      'software',
-    )
-  }
+  }).catch(translateStatus({412: () => explainNotFound(client, name)}))
 }
 
 /** Before 3.8, virtual hosts have no metadata. */

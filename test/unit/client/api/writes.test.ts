@@ -11,7 +11,7 @@ import * as shovels from '../../../../src/client/api/shovels.js'
 import * as superStreams from '../../../../src/client/api/streams/super_streams.js'
 import * as users from '../../../../src/client/api/users/index.js'
 import * as vhosts from '../../../../src/client/api/vhosts/index.js'
-import {UserExists} from '../../../../src/client/broker_errors.js'
+import {UserExists, UserNotFound} from '../../../../src/client/broker_errors.js'
 import type {HttpClient} from '../../../../src/client/http/client.js'
 import {Failover} from '../../../../src/client/http/failover.js'
 import {OutdatedCheck} from '../../../../src/client/http/guards.js'
@@ -243,8 +243,10 @@ describe('the update of a user', () => {
     await expectRefusal(send(), 'would corrupt')
   })
 
-  it('fails if it has created the user again, without permissions', () =>
-    expectRefusal(users.setTags(client, 'web', []), 'has no permissions', 1))
+  it('reports a user that was deleted after the read as missing', async () => {
+    broker.on(/^PUT/, () => [412])
+    await expect(users.setTags(client, 'web', [])).rejects.toThrow(UserNotFound)
+  })
 
   it('does not erase tags that the API omits', async () => {
     broker.addUser('web', [], {tags: undefined})

@@ -1,0 +1,85 @@
+import {afterAll, beforeEach, describe, expect, it} from 'vitest'
+import {callApi} from '../../helpers/broker/api.js'
+import {dropRequest, dropResponse, type ProxyHandler, passThrough} from '../../helpers/intercepting_proxy.js'
+import {putBehindProxy} from '../../helpers/live/proxy.js'
+import {sendRequest} from '../../helpers/live/requests.js'
+import {broker} from '../../helpers/live/shared_broker.js'
+import {runRmqctl} from '../../helpers/live/tools.js'
+
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
+const paths = ['/users/carol', '/users/dave', '/vhosts/shared']
+
+async function removeObjects() {
+  for (const path of paths) await callApi(broker, 'DELETE', path)
+}
+
+beforeEach(async () => {
+  await removeObjects()
+  await send('PUT', '/users/carol', {password: 's3cret', tags: 'administrator'})
+  await send('PUT', '/vhosts/shared', {description: 'old', tags: 'old'})
+})
+afterAll(removeObjects)
+
+/** Gives the first PUTs to these handlers, and passes all other requests through. */
+const handlingPuts = (...handlers: ProxyHandler[]) =>
+  putBehindProxy(broker, (request, ...rest) =>
+    ((request.method === 'PUT' && handlers.shift()) || passThrough)(request, ...rest),
+  )
+
+/** Holds a request back until another client has made a change. */
+const after =
+  (change: () => Promise<unknown>, handler = passThrough): ProxyHandler =>
+  async (...args) => {
+    await change()
+    return handler(...args)
+  }
+
+const faults: [string, ProxyHandler[]][] = [
+  ['its write', []],
+  ['the retry of its write', [dropRequest]],
+]
+
+describe.each(faults)('if another client acts just before %s,', (_, earlier) => {
+  it.each([
+    ['change_password carol hunter2', '/users/carol', 67],
+    ['clear_password carol', '/users/carol', 69],
+    ['set_user_tags carol a', '/users/carol', 67],
+    ['set_vhost_tags shared a', '/vhosts/shared', 65],
+    ['update_vhost_metadata shared --description new', '/vhosts/shared', 65],
+    ['trace_on -p shared', '/vhosts/shared', 65],
+  ])('%s does not bring back %s', async (line, path, exitCode) => {
+    const proxy = await handlingPuts(
+      ...earlier,
+      after(() => send('DELETE', path)),
+    )
+    const outcome = await runRmqctl(proxy, line.split(' '))
+    expect(await callApi(broker, 'GET', path)).toMatchObject({status: 404})
+    expect(outcome).toMatchObject({exitCode, stderr: expect.stringMatching(/does not exist|no_such_user/)})
+  })
+
+  it('add_user does not overwrite the user', async () => {
+    let created: unknown
+    const create = async () => {
+      await send('PUT', '/users/dave', {password: 'hunter2', tags: 'monitoring'})
+      created = await send('GET', '/users/dave')
+    }
+    const outcome = await runRmqctl(await handlingPuts(...earlier, after(create)), ['add_user', 'dave', 's3cret'])
+    expect(await send('GET', '/users/dave')).toEqual(created)
+    expect(outcome).toMatchObject({exitCode: 70, stderr: expect.stringContaining('already exists')})
+  })
+})
+
+describe.each([
+  ['request', dropRequest],
+  ['response', dropResponse],
+])('a conditional write whose %s is lost', (_, fault) => {
+  it.each([
+    ['add_user dave s3cret', '/users/dave', {tags: []}],
+    ['set_user_tags carol a', '/users/carol', {tags: ['a']}],
+    ['clear_password carol', '/users/carol', {password_hash: '', tags: ['administrator']}],
+    ['set_vhost_tags shared a', '/vhosts/shared', {description: 'old', tags: ['a']}],
+  ])('succeeds: %s', async (line, path, fields) => {
+    expect(await runRmqctl(await handlingPuts(fault), line.split(' '))).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await send('GET', path)).toMatchObject(fields)
+  })
+})
