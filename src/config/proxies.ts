@@ -75,9 +75,9 @@ function matchesNoProxy(host: string, port: string, noProxy: string): boolean {
 /** As in curl, a host name is not resolved, and a malformed range matches nothing. */
 function isInRange(host: string, range: string): boolean {
   const [, network = '', bits] = /^\[?(.*?)\]?\/(\d+)$/.exec(range) ?? []
-  const version = isIP(host)
-  if (version === 0 || isIP(network) !== version || Number(bits) > (version === 4 ? 32 : 128)) return false
-  const family = version === 4 ? 'ipv4' : 'ipv6'
+  const ipKind = isIP(host)
+  if (ipKind === 0 || isIP(network) !== ipKind || Number(bits) > (ipKind === 4 ? 32 : 128)) return false
+  const family = ipKind === 4 ? 'ipv4' : 'ipv6'
   const list = new BlockList()
   list.addSubnet(network, Number(bits), family)
   return list.check(host, family)
