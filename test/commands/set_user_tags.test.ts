@@ -10,6 +10,14 @@ const hash = {
   hashing_algorithm: 'rabbit_password_hashing_sha256',
 }
 
+/** Mocks the write, and the read that confirms it. */
+function mockUpdate(tags: string | readonly string[], username = 'alice'): void {
+  management()
+    .put(`/api/users/${username}`, {...hash, tags})
+    .reply(204)
+  user(username).reply(200, {name: username, ...hash, tags})
+}
+
 describe('set_user_tags', () => {
   testAction({
     argv: ['set_user_tags', 'alice', 'monitoring', 'policymaker'],
@@ -17,9 +25,7 @@ describe('set_user_tags', () => {
     firstRequest: () => user(),
     arrange: () => {
       user().reply(200, {name: 'alice', ...hash, tags: ['administrator']})
-      management()
-        .put('/api/users/alice', {...hash, tags: ['monitoring', 'policymaker']})
-        .reply(204)
+      mockUpdate(['monitoring', 'policymaker'])
     },
   })
 
@@ -30,9 +36,7 @@ describe('set_user_tags', () => {
   ] as const) {
     it(`sends back the hash of the password, and the tags in the format of ${version}`, async () => {
       user(specialChars.segment).reply(200, {name: specialChars.name, ...hash, tags: former})
-      management()
-        .put(`/api/users/${specialChars.segment}`, {...hash, tags: sent})
-        .reply(204)
+      mockUpdate(sent, specialChars.segment)
       expect(await run('set_user_tags', specialChars.name, 'a', 'b')).toMatchObject({exitCode: 0, stderr: ''})
     })
   }
@@ -43,9 +47,7 @@ describe('set_user_tags', () => {
   ] as const) {
     it(`stores the tags ${JSON.stringify(argv)}`, async () => {
       user().reply(200, {name: 'alice', ...hash, tags: ['administrator']})
-      management()
-        .put('/api/users/alice', {...hash, tags})
-        .reply(204)
+      mockUpdate(tags)
       const stdout = `Setting tags for user "alice" to ${shown} ...\n`
       expect(await run('set_user_tags', 'alice', ...argv)).toEqual({exitCode: 0, stdout, stderr: ''})
     })
@@ -61,9 +63,7 @@ describe('set_user_tags', () => {
     ['rabbitmqctl', ['admin'], undefined],
   ])('as %s, stores %j and suggests %s', async (program, tags, intended) => {
     user().reply(200, {name: 'alice', ...hash, tags: []})
-    management()
-      .put('/api/users/alice', {...hash, tags})
-      .reply(204)
+    mockUpdate(tags)
     const outcome = await withStreams({stderr: {isTTY: true}}).runAs(
       program,
       {},

@@ -8,6 +8,13 @@ import {run} from '../helpers/run.js'
 const getVhost = (vhost = 'orders') =>
   management().get(`/api/vhosts/${vhost}`).query({columns: 'metadata,description,tags', disable_stats: 'true'})
 const put = (body: object, vhost = 'orders') => management().put(`/api/vhosts/${vhost}`, body as never)
+
+/** Mocks the write, and the read that confirms it. */
+function mockUpdate(body: object, vhost = 'orders'): void {
+  put(body, vhost).reply(204)
+  getVhost(vhost).reply(200, {metadata: body})
+}
+
 const metadata = {description: 'kept', tags: ['old'], default_queue_type: 'quorum', protected_from_deletion: true}
 const argv = ['set_vhost_tags', 'orders', 'a', 'b,c']
 const banner = 'Setting tags for virtual host "orders" to [a, b,c] ...\n'
@@ -19,7 +26,7 @@ describe('set_vhost_tags', () => {
     firstRequest: () => getVhost(),
     arrange: () => {
       getVhost().reply(200, {metadata})
-      put({description: 'kept', tags: ['a', 'b,c'], default_queue_type: 'quorum'}).reply(204)
+      mockUpdate({description: 'kept', tags: ['a', 'b,c'], default_queue_type: 'quorum'})
     },
   })
 
@@ -31,7 +38,7 @@ describe('set_vhost_tags', () => {
   ] as const) {
     it(`preserves the existing settings: ${JSON.stringify(current)}`, async () => {
       getVhost().reply(200, current)
-      put({...body, tags: ['a', 'b,c']}).reply(204)
+      mockUpdate({...body, tags: ['a', 'b,c']})
       expect(await run(...argv)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
     })
   }
@@ -44,7 +51,7 @@ describe('set_vhost_tags', () => {
 
   it('clears the tags if none are given', async () => {
     getVhost(specialChars.segment).reply(200, {metadata})
-    put({description: 'kept', tags: [], default_queue_type: 'quorum'}, specialChars.segment).reply(204)
+    mockUpdate({description: 'kept', tags: [], default_queue_type: 'quorum'}, specialChars.segment)
     const stdout = `Setting tags for virtual host "${specialChars.name}" to [] ...\n`
     expect(await run('set_vhost_tags', specialChars.name)).toEqual({exitCode: 0, stdout, stderr: ''})
   })
@@ -58,7 +65,7 @@ describe('set_vhost_tags', () => {
   it('sends such a tag to 4.x', async () => {
     getVhost().reply(200, {metadata})
     mockOverview('4.0.5')
-    put({description: 'kept', tags: ['ä'], default_queue_type: 'quorum'}).reply(204)
+    mockUpdate({description: 'kept', tags: ['ä'], default_queue_type: 'quorum'})
     expect(await run('-q', 'set_vhost_tags', 'orders', 'ä')).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
@@ -67,7 +74,7 @@ describe('set_vhost_tags', () => {
     it(`${isHeld ? 'refuses' : 'sends'} the tag ${JSON.stringify(tag)}`, async () => {
       if (!isHeld) getVhost().reply(200, {metadata})
       if (/[^\0-\x7f]/.test(tag)) mockOverview()
-      if (!isHeld) put({description: 'kept', tags: [tag], default_queue_type: 'quorum'}).reply(204)
+      if (!isHeld) mockUpdate({description: 'kept', tags: [tag], default_queue_type: 'quorum'})
       const {exitCode, stderr} = await run('set_vhost_tags', 'orders', tag)
       expect(exitCode).toBe(isHeld ? 65 : 0)
       expect(stderr).toBe(

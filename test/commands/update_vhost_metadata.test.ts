@@ -7,6 +7,13 @@ import {run} from '../helpers/run.js'
 const getVhost = (vhost = 'orders') =>
   management().get(`/api/vhosts/${vhost}`).query({columns: 'metadata,description,tags', disable_stats: 'true'})
 const put = (body: object, vhost = 'orders') => management().put(`/api/vhosts/${vhost}`, body as never)
+
+/** Mocks the write, and the read that confirms it. */
+function mockUpdate(body: object, vhost = 'orders'): void {
+  put(body, vhost).reply(204)
+  getVhost(vhost).reply(200, {metadata: body})
+}
+
 const protection = '/api/vhosts/orders/deletion/protection'
 const kept = {description: 'kept', tags: ['old'], default_queue_type: 'quorum'}
 const mockVhost = () => getVhost().reply(200, {metadata: kept})
@@ -21,7 +28,7 @@ describe('update_vhost_metadata', () => {
     firstRequest: () => getVhost(),
     arrange: () => {
       mockVhost()
-      put({...kept, description: 'new'}).reply(204)
+      mockUpdate({...kept, description: 'new'})
     },
   })
 
@@ -33,14 +40,14 @@ describe('update_vhost_metadata', () => {
   ] as const) {
     it(`changes the given settings and preserves the rest: ${options.join(' ')}`, async () => {
       mockVhost()
-      put({...kept, ...change}).reply(204)
+      mockUpdate({...kept, ...change})
       expect(await run('update_vhost_metadata', 'orders', ...options)).toEqual(done)
     })
   }
 
   it('encodes special characters in the name', async () => {
     getVhost(specialChars.segment).reply(200, {metadata: kept})
-    put({...kept, description: 'new'}, specialChars.segment).reply(204)
+    mockUpdate({...kept, description: 'new'}, specialChars.segment)
     expect(await run('update_vhost_metadata', specialChars.name, '-d', 'new')).toMatchObject({exitCode: 0, stderr: ''})
   })
 
@@ -48,7 +55,7 @@ describe('update_vhost_metadata', () => {
     it(`changes the default queue type on ${version}`, async () => {
       mockVhost()
       mockOverview(version)
-      put({...kept, default_queue_type: 'stream'}).reply(204)
+      mockUpdate({...kept, default_queue_type: 'stream'})
       expect(await run('update_vhost_metadata', 'orders', '--default-queue-type', 'stream')).toEqual(done)
     })
   }
@@ -76,7 +83,7 @@ describe('update_vhost_metadata', () => {
     it(`changes the protection first with ${option}, then the rest`, async () => {
       management()[method](protection).reply(204)
       mockVhost()
-      put({...kept, description: 'new'}).reply(204)
+      mockUpdate({...kept, description: 'new'})
       expect(await run(...argv, option)).toEqual(done)
     })
 

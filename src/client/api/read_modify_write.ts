@@ -1,38 +1,81 @@
 import {clock} from '../../lib/clock.js'
-import {ignoreError} from '../../lib/errors.js'
-import {isSameJson, type JsonObject} from '../../lib/json.js'
+import {ignoreError, ToolError} from '../../lib/errors.js'
+import {isSameJson, type Json, type JsonObject} from '../../lib/json.js'
 import type {HttpClient} from '../http/client.js'
 import {repeatAfterDelay} from '../http/revalidation.js'
+import {parseTags} from './session/index.js'
 
 class OutdatedBody extends Error {}
 
+export interface Update {
+  /** The body of the PUT, or `undefined` if none is needed. */
+  body: JsonObject | undefined
+  /** The present values of the fields that the PUT changes. See `listReplaced`. */
+  replaced: JsonObject
+}
+
+/** Reads the object. The read must be its last request. */
+export type PlanUpdate = (client: HttpClient) => Promise<Update>
+
+/** The limits of the wait for the PUT of another run that has read the object before this one wrote it. */
+const settleMs = {min: 50, max: 2000}
+const maxWrites = 5
+
 /**
- * Updates part of an object that the API can only replace as a whole: `PUT /api/…`. `If-Match: *` keeps the PUT
- * from recreating a deleted object. The API has no entity tags, so a concurrent change between the read and the PUT is lost. The PUT therefore follows the read
- * immediately. If a retry or a rate limiter delays the PUT, the object is read again and the body rebuilt. If the
- * response is lost, the PUT is retried only if a new read yields the same body.
+ * Updates part of an object that the API can only replace as a whole: `PUT /api/…`.
  *
- * @param buildBody reads the object and returns the body of the PUT, or `undefined` if none is needed; the read must be
- *   its last request
+ * The API has neither entity tags nor locks, so a run that has read the object before this write can put the old values
+ * back. The object is therefore read again once such a write would have arrived, and the update repeated if it was undone.
+ *
+ * @param observer reads the object after the write. If that fails, as after a change of its own password, the write stands.
  * @throws HttpError with status 412 if the object was deleted after the read
  * @throws UnknownOutcome if the response was lost and a new read yields a different body
+ * @throws ToolError (75) if the update is undone every time
  */
 export async function readModifyWrite(
   client: HttpClient,
   path: string,
-  buildBody: () => Promise<JsonObject | undefined>,
+  plan: PlanUpdate,
+  observer: HttpClient = client,
 ): Promise<void> {
+  for (let count = 0; count < maxWrites; count++) {
+    const {replaced, durationMs} = await write(client, path, plan)
+    if (Object.keys(replaced).length === 0) return
+    // A slow network or a busy broker delays the other run too.
+    await clock.sleep(Math.min(Math.max(settleMs.min, 2 * durationMs), settleMs.max))
+    const later = await plan(observer).catch(ignoreError(ToolError))
+    if (!Object.entries(replaced).some(([field, value]) => isSameJson(later?.replaced[field], value))) return
+  }
+  throw new ToolError(
+    `the change to /api${path} was undone ${maxWrites} times: stop the client that keeps writing it.`,
+    'temporary',
+  )
+}
+
+/**
+ * `If-Match: *` keeps the PUT from recreating a deleted object. If a retry or a rate limiter delays the PUT, the object is
+ * read again and the body rebuilt. If the response is lost, the PUT is retried only if a new read yields the same body.
+ */
+async function write(client: HttpClient, path: string, plan: PlanUpdate): Promise<Update & {durationMs: number}> {
   const checkedAt = clock.now()
-  const body = await buildBody()
-  if (!body) return
-  const isUnchanged = async () => isSameJson((await buildBody()) ?? body, body)
+  const {body, replaced} = await plan(client)
+  const readAt = clock.now()
+  const isUnchanged = async () => isSameJson((await plan(client)).body ?? body, body)
   const assertUnchanged = async () => {
     if (!(await isUnchanged())) throw new OutdatedBody()
   }
   const outcomeIfLost = async () => ((await isUnchanged()) ? 'undone' : 'unknown')
   const guarded = client.withGuard(repeatAfterDelay(client, assertUnchanged, checkedAt))
-  const status = await guarded
-    .put(path, body, {headers: {'if-match': '*'}, outcomeIfLost})
-    .catch(ignoreError(OutdatedBody))
-  if (status === undefined) await readModifyWrite(client, path, buildBody)
+  const options = {headers: {'if-match': '*'}, outcomeIfLost}
+  const isDone = !body || (await guarded.put(path, body, options).catch(ignoreError(OutdatedBody)))
+  return isDone ? {body, replaced, durationMs: clock.now() - readAt} : write(client, path, plan)
+}
+
+/** Returns the fields of `current` that `change` would alter. Tags count as a set, since the broker may sort or split them. */
+export function listReplaced(current: JsonObject, change: JsonObject): JsonObject {
+  const normalize = (value: Json | undefined) =>
+    Array.isArray(value) ? [...new Set(parseTags(value.join()))].sort() : value
+  const isAltered = ([field, value]: [string, Json]) =>
+    field in change && !isSameJson(normalize(value), normalize(change[field]))
+  return Object.fromEntries(Object.entries(current).filter(isAltered))
 }

@@ -4,7 +4,7 @@ import {dropRequest, dropResponse, type ProxyHandler, passThrough} from '../../h
 import {putBehindProxy} from '../../helpers/live/proxy.js'
 import {sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
-import {runRmqctl} from '../../helpers/live/tools.js'
+import {runRmqctl, runRmqctlInNewProcess} from '../../helpers/live/tools.js'
 
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 const paths = ['/users/carol', '/users/dave', '/vhosts/shared']
@@ -82,4 +82,59 @@ describe.each([
     expect(await runRmqctl(await handlingPuts(fault), line.split(' '))).toMatchObject({exitCode: 0, stderr: ''})
     expect(await send('GET', path)).toMatchObject(fields)
   })
+})
+
+describe('a write that an outdated one has undone is repeated', () => {
+  /** Lets another client write back what it has read before the command, with its own change, as the command waits. */
+  async function undoingOnce(path: string, change: object) {
+    const outdated = await send('GET', path)
+    return handlingPuts(async (request, response, proxy) => {
+      const {status, headers, body} = await proxy.forward(request)
+      await send('PUT', path, {...outdated, ...change})
+      response.writeHead(status, headers).end(body)
+    })
+  }
+  const asCarol = {env: {RMQCTL_USERNAME: 'carol', RMQCTL_PASSWORD: 's3cret'}}
+
+  it.each([
+    ['another user', {}],
+    ['the caller', asCarol],
+  ])('change_password of %s', async (_, options) => {
+    const proxy = await undoingOnce('/users/carol', {tags: ['administrator', 'a']})
+    expect(await runRmqctl(proxy, ['change_password', 'carol', 'hunter2'], options)).toMatchObject({exitCode: 0})
+    expect(await send('GET', '/users/carol')).toMatchObject({tags: ['administrator', 'a']})
+    expect(await runRmqctl(broker, ['authenticate_user', 'carol', 'hunter2'])).toMatchObject({exitCode: 0})
+  })
+
+  it.each([
+    ['another user', {}],
+    ['the caller', asCarol],
+  ])('set_user_tags of %s', async (_, options) => {
+    const before = await send('GET', '/users/carol')
+    const proxy = await undoingOnce('/users/carol', {})
+    expect(await runRmqctl(proxy, ['set_user_tags', 'carol', 'a'], options)).toMatchObject({exitCode: 0})
+    expect(await send('GET', '/users/carol')).toEqual({...before, tags: ['a']})
+  })
+
+  it('set_vhost_tags', async () => {
+    const proxy = await undoingOnce('/vhosts/shared', {description: 'new'})
+    expect(await runRmqctl(proxy, ['set_vhost_tags', 'shared', 'a'])).toMatchObject({exitCode: 0})
+    expect(await send('GET', '/vhosts/shared')).toMatchObject({description: 'new', tags: ['a']})
+  })
+})
+
+it('change_password and set_user_tags both take effect if they have read the same user', async () => {
+  let resolve = () => {}
+  const bothArrived = new Promise<void>((onArrival) => (resolve = onArrival))
+  const first = after(() => bothArrived)
+  const second: ProxyHandler = (...args) => {
+    resolve()
+    return passThrough(...args)
+  }
+  const proxy = await handlingPuts(first, second)
+  const lines = ['change_password carol hunter2', 'set_user_tags carol a']
+  const outcomes = await Promise.all(lines.map((line) => runRmqctlInNewProcess(proxy, line.split(' '))))
+  expect(outcomes).toMatchObject([{exitCode: 0}, {exitCode: 0}])
+  expect(await send('GET', '/users/carol')).toMatchObject({tags: ['a']})
+  expect(await runRmqctl(broker, ['authenticate_user', 'carol', 'hunter2'])).toMatchObject({exitCode: 0})
 })

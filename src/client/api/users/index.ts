@@ -4,16 +4,14 @@ import {
   ignoreError,
   MissingFromApi,
   onStatus,
-  ToolError,
   translateStatus,
   UnexpectedResponse,
 } from '../../../lib/errors.js'
-import type {JsonObject} from '../../../lib/json.js'
 import {rejectionError, UserExists, UserNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
 import {runCheck} from '../../http/revalidation.js'
-import {readModifyWrite} from '../read_modify_write.js'
+import {listReplaced, type PlanUpdate, readModifyWrite} from '../read_modify_write.js'
 import {type CurrentUser, parseTags} from '../session/index.js'
 import {assertStorableTags} from '../tags.js'
 import {findRejectionMessage} from './credential_validator.js'
@@ -166,11 +164,15 @@ const hasSamePassword = async (client: HttpClient, name: string, password: Passw
  * @throws ToolError (65) if the API would trim or corrupt a tag
  */
 export const setPassword = (client: HttpClient, name: string, password: Password): Promise<void> =>
-  update(client, name, async () => {
-    const {tags} = await get(client, name)
+  update(client, name, async (reader) => {
+    const user = await get(reader, name)
+    const {tags} = user
     if (tags === undefined) throw new MissingFromApi(`the management API does not return the tags of user '${name}'`)
     await assertStorableTags(client, 'user', tags)
-    return {...password, tags}
+    // A password gets a new salt, and so always changes the hash. Without the hash, an undone change cannot be seen.
+    const hash = withKnownHash(user, minHashBytes)?.password_hash
+    const isReplaced = hash !== undefined && ('password' in password || password.password_hash !== hash)
+    return {body: {...password, tags}, replaced: isReplaced ? {password_hash: hash} : {}}
   })
 
 /**
@@ -183,17 +185,23 @@ export const setPassword = (client: HttpClient, name: string, password: Password
  */
 export async function setTags(client: HttpClient, name: string, tags: string[]): Promise<void> {
   await assertStorableTags(client, 'user', tags)
-  await update(client, name, async () => {
-    const {name: _, tags: currentTags, ...hash} = await getWithHash(client, name)
+  await update(client, name, async (reader) => {
+    const {name: _, tags: currentTags, ...hash} = await getWithHash(reader, name)
     // 3.8 responds with 500 to a list.
-    return {...hash, tags: typeof currentTags === 'string' ? tags.join(',') : tags}
+    const body = {...hash, tags: typeof currentTags === 'string' ? tags.join(',') : tags}
+    return {body, replaced: listReplaced({tags: parseTags(currentTags)}, {tags})}
   })
 }
 
-const update = (client: HttpClient, name: string, buildBody: () => Promise<JsonObject>): Promise<void> =>
-  readModifyWrite(client, path`/users/${name}`, buildBody)
+async function update(client: HttpClient, name: string, plan: PlanUpdate): Promise<void> {
+  const credentials = await client.login.getCredentials()
+  // The old password works again only if its change was undone. `Login` would test a refused one twice, three seconds apart.
+  const observer =
+    'username' in credentials && credentials.username === name ? client.withCredentials(credentials) : client
+  await readModifyWrite(client, path`/users/${name}`, plan, observer)
     .catch(translateStatus({412: () => new UserNotFound(name)}))
     .catch(explainRejectedPassword(client))
+}
 
 /** Deletes a user: `DELETE /api/users/{name}`. Throws UserNotFound (69). */
 export async function remove(client: HttpClient, name: string): Promise<void> {

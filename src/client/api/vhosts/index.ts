@@ -8,7 +8,7 @@ import {path} from '../../http/path.js'
 import {repeatAfterDelay} from '../../http/revalidation.js'
 import type {ChangeOutcome} from '../../http/unknown_outcomes.js'
 import {createVhosts} from '../permissions/creators.js'
-import {readModifyWrite} from '../read_modify_write.js'
+import {listReplaced, readModifyWrite} from '../read_modify_write.js'
 import * as session from '../session/index.js'
 import {noStatistics} from '../statistics.js'
 import {assertStorableTags} from '../tags.js'
@@ -101,10 +101,11 @@ export async function update(client: HttpClient, name: string, change: VhostChan
   await readModifyWrite(client, vhostPath, async () => {
     const current = await getMetadata(client, name)
     const body = {...current, ...change}
+    const replaced = listReplaced({default_queue_type: 'undefined', ...current}, {...change})
     // After any PUT without a type, 3.13.7 reports `undefined`. Sending `classic` would change the arguments of new queues.
-    if (!body.default_queue_type && isDeepStrictEqual(body, current)) return undefined
+    if (!body.default_queue_type && isDeepStrictEqual(body, current)) return {body: undefined, replaced}
     await assertStorableTags(client, 'vhost', body.tags)
-    return body
+    return {body, replaced}
   }).catch(translateStatus({412: () => explainNotFound(client, name)}))
 }
 

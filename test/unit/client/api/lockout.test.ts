@@ -66,7 +66,6 @@ describe('the last administrator', () => {
   })
 
   it('can change its password', async () => {
-    broker.accept(/^PUT/)
     expect(await run('change_password', 'guest', 's3cret')).toMatchObject({exitCode: 0})
   })
 

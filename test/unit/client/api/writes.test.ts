@@ -180,14 +180,9 @@ describe('a write that is held up', () => {
   })
 
   it('does not restore an old password with new tags', async () => {
-    let sent = {}
     broker.holdUp(/^PUT/, () => broker.addUser('web', [], toHashFields('new')))
-    broker.on(/^PUT/, (body) => {
-      sent = body
-      return [204]
-    })
     await users.setTags(client, 'web', ['monitoring'])
-    expect(sent).toEqual({tags: ['monitoring'], ...toHashFields('new')})
+    expect(broker.users.get('web')).toEqual({name: 'web', tags: ['monitoring'], ...toHashFields('new')})
   })
 
   it('does not remove mirroring from a policy that has changed', async () => {
@@ -255,6 +250,75 @@ describe('the update of a user', () => {
 
   it('is not sent to another endpoint', () =>
     expectRefusal(users.put(client, 'bulk-delete', password, ''), 'another endpoint'))
+})
+
+describe('an update that another client may undo', () => {
+  const hash = toHashFields('new')
+  const listRequests = () =>
+    broker.requests.filter((request) => request.endsWith('/users/web')).map((request) => request.split(' ')[0])
+
+  /** Runs `change` during the first wait, or during each. */
+  function whileWaiting(change: () => unknown, times = 1) {
+    let count = 0
+    vi.mocked(clock.sleep).mockImplementation(async () => void (count++ < times && change()))
+  }
+
+  it('costs one more read and 50 ms if nobody does', async () => {
+    await users.setTags(client, 'web', ['a'])
+    expect(listRequests()).toEqual(['GET', 'PUT', 'GET'])
+    expect(vi.mocked(clock.sleep).mock.calls).toEqual([[50]])
+  })
+
+  it('waits longer after a slow write', async () => {
+    broker.on(/^PUT/, () => void vi.advanceTimersByTime(200))
+    await users.setTags(client, 'web', ['a'])
+    expect(vi.mocked(clock.sleep).mock.calls).toEqual([[400]])
+  })
+
+  it.each<Case>([
+    ['the same tags in another form', () => users.setTags(client, 'web', ['b,a', '', 'a'])],
+    ['the same hash', () => users.setPassword(client, 'web', toHashFields('web'))],
+  ])('is not read again for %s', async (_, send) => {
+    broker.addUser('web', ['a', 'b'])
+    await send()
+    expect(listRequests()).toEqual(['GET', 'PUT'])
+  })
+
+  it.each<[string, () => Promise<unknown>, () => unknown]>([
+    ['password', () => users.setPassword(client, 'web', hash), () => broker.addUser('web', ['a'])],
+    ['tags', () => users.setTags(client, 'web', ['a']), () => broker.addUser('web', [], hash)],
+  ])('is repeated if the old %s came back, and keeps the other change', async (_, send, undo) => {
+    whileWaiting(undo)
+    await send()
+    expect(broker.users.get('web')).toMatchObject({tags: ['a'], password_hash: hash.password_hash})
+  })
+
+  it.each<[string, () => unknown]>([
+    ['has set other tags', () => broker.addUser('web', ['b'])],
+    ['has deleted the user', () => broker.users.delete('web')],
+    ['has stopped the broker', () => fakeServers.set(origin, () => [503])],
+  ])('is not repeated if that client %s', async (_, change) => {
+    whileWaiting(change)
+    await users.setTags(client, 'web', ['a'])
+    expect(broker.writes).toEqual(['PUT /users/web'])
+  })
+
+  it('fails if it is undone every time', async () => {
+    whileWaiting(() => broker.addUser('web'), Number.POSITIVE_INFINITY)
+    await expect(users.setTags(client, 'web', ['a'])).rejects.toMatchObject({exit: 'temporary'})
+    expect(broker.writes).toHaveLength(5)
+  })
+
+  it("costs one refused login after a change of the caller's password", async () => {
+    let refusalCount = 0
+    const refuse = (): [number, object] => {
+      refusalCount++
+      return [401, {error: 'not_authorized', reason: 'Not_Authorized'}]
+    }
+    whileWaiting(() => fakeServers.set(origin, refuse))
+    await users.setPassword(client, 'guest', hash)
+    expect(refusalCount).toBe(1)
+  })
 })
 
 describe('the metadata of a virtual host', () => {

@@ -31,6 +31,7 @@ beforeEach(() => {
   broker.on(/^(PUT|DELETE) \/user-limits/, ({value}) => {
     limit = value
   })
+  broker.on(/^PUT \/vhosts$/, (metadata) => broker.on(/^GET \/vhosts$/, () => [200, {name: '/', metadata}]))
   broker.on(/^(PUT|DELETE) \/(user-limits|connections|vhosts)/, () => [204])
 })
 
