@@ -184,7 +184,7 @@ describe('a configuration file', () => {
       {},
       {},
       '[default]\npassword = s3cret\n',
-      /config\.toml is not valid TOML at line 2, column 12\.$/,
+      /config\.toml is not valid TOML at line 2, column 12: invalid value\. If the value is text, put it in quotes\.$/,
     ],
     [
       'with an unknown key',
