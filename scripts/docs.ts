@@ -1,7 +1,5 @@
 /** Writes the generated files in `docs`, which are committed. */
 import {readFileSync, writeFileSync} from 'node:fs'
-
-import {schema} from '../src/operations/definitions/load/schema.js'
 import {matrixVersions} from '../test/helpers/broker/versions.js'
 import {suiteProjects} from '../vitest.matrix.config.js'
 import {commandsPage} from './commands_page.js'
@@ -9,11 +7,12 @@ import {compatibilityPage} from './compatibility_page.js'
 import {dataSourcesPage} from './data_sources_page.js'
 import {readCommands} from './manifest.js'
 import {explainIncomplete, parityPage} from './parity_page.js'
+import {schemaFile} from './schema_file.js'
 import {inRoot, root} from './setup.js'
 import {readResult, readRevision} from './test_results.js'
 
 writeFileSync(inRoot('docs/reference/commands.md'), commandsPage(readCommands()))
-writeFileSync(inRoot('docs/definitions.schema.json'), `${JSON.stringify(schema, null, 2)}\n`)
+writeFileSync(inRoot('docs/definitions.schema.json'), schemaFile)
 writeFileSync(inRoot('docs/reference/compatibility.md'), compatibilityPage())
 writeFileSync(inRoot('docs/reference/data-sources.md'), dataSourcesPage())
 

@@ -12,7 +12,7 @@ import {dump} from '../operations/definitions/export/dump.js'
 import {serializeDefinitions} from '../operations/definitions/export/serialize.js'
 
 const passwordComment = `\
-# Passwords are omitted: existing users keep theirs, and new users get none. To set one:
+# Passwords are omitted: existing users keep theirs. To create a user, apply needs one, such as:
 #   - {name: billing, password: '\${env:DEFINITIONS_BILLING_PASSWORD}', tags: []}
 `
 

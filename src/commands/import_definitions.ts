@@ -117,10 +117,13 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
 
   async #selectDefinitions(all: JsonObject): Promise<JsonObject> {
     const {explicitVhost: name} = this
-    if (name === undefined) return all
+    if (name === undefined) {
+      definitions.assertHasVhosts(all)
+      return all
+    }
     const renamed = this.invocation.tool.isCompatibilityMode ? undefined : renameOnlyVhost(all, name)
     const inVhost = selectVhost(renamed ?? all, name)
-    assertNoForeignUri(inVhost.parameters ?? [], name)
+    assertNoForeignUri(inVhost.parameters ?? [], name, (renamed ?? all).original_vhost_name)
     // An existing virtual host keeps its own settings, such as its default queue type.
     if (renamed && (await vhosts.exists(this.client, name))) return {...inVhost, vhosts: []}
     if (Object.values(inVhost).some((items) => items.length > 0)) return inVhost

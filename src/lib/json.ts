@@ -23,20 +23,39 @@ export const smallJsonLength = 1_000_000
 /** The maximum nesting of arrays and objects. Much deeper nesting would overflow the stack in recursive functions. */
 const maxDepth = 1000
 
-/** Whether a JSON text exceeds the maximum nesting depth. Does not parse it or recurse. */
-export function isTooDeep(text: string): boolean {
-  let depth = 0
-  let isInString = false
+/** Finds the deepest nesting of a JSON text, and counts its keys. Does not parse it or recurse. */
+function measure(text: string): {deepest: number; keyCount: number} {
+  let [depth, deepest, keyCount, isInString] = [0, 0, 0, false]
   for (let index = 0; index < text.length; index++) {
     const character = text[index]
     if (character === '"') isInString = !isInString
     else if (character === '\\') index++
     else if (isInString) continue
-    else if (character === '[' || character === '{') depth++
+    else if (character === ':') keyCount++
+    else if (character === '[' || character === '{') deepest = Math.max(deepest, ++depth)
     else if (character === ']' || character === '}') depth--
-    if (depth > maxDepth) return true
   }
-  return false
+  return {deepest, keyCount}
+}
+
+export const isTooDeep = (text: string): boolean => measure(text).deepest > maxDepth
+
+/** Finds a key that a JSON text sets to two values, of which `parse` has kept the last in `value`. */
+export async function findDuplicateKey(
+  text: string,
+  value: unknown,
+): Promise<{key: string; position: string} | undefined> {
+  // lossless-json is ten times slower than JSON.parse, so it only looks for a key that is known to be missing.
+  if (countKeys(value) === measure(text).keyCount) return undefined
+  const duplicates: {key: string; position: number}[] = []
+  const lossless = await import('lossless-json')
+  lossless.parse(text, undefined, {onDuplicateKey: (duplicate) => void duplicates.push(duplicate)})
+  return duplicates[0] && {key: duplicates[0].key, position: formatPosition(text, duplicates[0].position)}
+}
+
+function countKeys(value: unknown): number {
+  const children: unknown[] = isObject(value) ? Object.values(value) : Array.isArray(value) ? value : []
+  return children.reduce<number>((sum, child) => sum + countKeys(child), isObject(value) ? children.length : 0)
 }
 
 /** @throws SyntaxError if the text is invalid or nested too deeply */
@@ -82,7 +101,7 @@ function parseLargeText(text: string): unknown {
 }
 
 /** Formats an offset in a text as a 1-based line and column, such as `12:5`. */
-export function formatPosition(text: string, offset: number): string {
+function formatPosition(text: string, offset: number): string {
   const lines = text.slice(0, offset).split('\n')
   return `${lines.length}:${(lines.at(-1) ?? '').length + 1}`
 }

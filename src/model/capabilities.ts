@@ -278,6 +278,8 @@ const capabilities = {
   /** The tags of a user may be sent as a list. */
   userTagLists: {since: '3.9', source: 'rabbit_auth_backend_internal.erl'},
   /** A quorum queue without a delivery limit requeues at its tail. */
+  /** A queue rejects the arguments of other queue types. */
+  queueArgumentChecks: {since: '3.10', source: 'rabbit_amqqueue.erl'},
   requeueAtTail: {since: '3.11', source: 'rabbit_fifo.erl'},
   /** Non-ASCII characters in the tags of a virtual host are stored unchanged. */
   unicodeVhostTags: {since: '3.11.5', source: 'rabbit_vhost.erl'},
@@ -336,6 +338,8 @@ const capabilities = {
    * `x-queue-type` when a client declares a queue without a type.
    */
   ignoredUndefinedQueueType: {since: ['4.1.8', '4.2.3'], source: 'rabbit_amqqueue.erl'},
+  /** The API refuses to change or delete a user with the tag `protected`. */
+  protectedUsers: {since: '4.2', source: 'rabbit_mgmt_wm_user.erl'},
   /** A list of queues has their operator policies without the statistics. */
   listedOperatorPolicy: {since: '4.2.5', source: 'seen on 3.13.7 and 4.2.5'},
   /** A passive declare needs a permission on its queue or exchange. */
@@ -354,6 +358,10 @@ const capabilities = {
   /** Quorum queues count the properties and headers of a message toward `max-length-bytes`. */
   quorumMetadataSize: {since: '4.3', source: 'rabbit_fifo.erl'},
   /** A policy or an argument can set the consumer timeout of a queue. */
+  targetGroupSize: {since: '3.13', source: 'rabbit_quorum_queue.erl'},
+  operatorMirroring: {since: '3.11.10', source: 'rabbit_mirror_queue_misc.erl'},
+  operatorQueueVersion: {since: ['3.11.24', '3.12.7'], source: 'rabbit_policies.erl'},
+  operatorOverflow: {since: '3.12.7', source: 'rabbit_policies.erl'},
   queueConsumerTimeout: {since: '3.12', source: 'rabbit_policies.erl'},
   /** Streams have Bloom filters of a configurable size. */
   streamFilterSize: {since: '3.13', source: 'rabbit_amqqueue.erl'},

@@ -9,12 +9,16 @@ const quorumArguments = [
   ...['x-max-in-memory-length', 'x-max-in-memory-bytes', 'x-dead-letter-strategy', 'x-delivery-limit'],
   'x-quorum-initial-group-size',
 ]
+const redeliveryArguments = [
+  ...['x-consumer-timeout', 'x-consumer-disconnected-timeout'],
+  ...['x-delayed-retry-type', 'x-delayed-retry-min', 'x-delayed-retry-max'],
+]
 const classicAndQuorumArguments = [
   ...['x-message-ttl', 'x-expires', 'x-max-length', 'x-overflow', 'x-single-active-consumer'],
   ...['x-dead-letter-exchange', 'x-dead-letter-routing-key'],
 ]
 
-/** The arguments of other types that rmqctl refuses for each queue type, on any version, except in an export. */
+/** For each queue type, the arguments of other types, which RabbitMQ rejects from 3.10 on. */
 export const unsupportedArguments: Partial<Record<string, readonly string[]>> = {
   classic: [...quorumArguments, ...streamArguments],
   quorum: [...classicArguments, ...streamArguments],
@@ -26,16 +30,9 @@ export const unsupportedArguments: Partial<Record<string, readonly string[]>> = 
  * them another meaning.
  */
 const rejectedSince43: Readonly<Record<string, readonly string[]>> = {
-  classic: [
-    'x-queue-master-locator',
-    'x-consumer-timeout',
-    'x-consumer-disconnected-timeout',
-    'x-delayed-retry-type',
-    'x-delayed-retry-min',
-    'x-delayed-retry-max',
-    'x-stream-filter-size-bytes',
-  ],
+  classic: ['x-queue-master-locator', ...redeliveryArguments, 'x-stream-filter-size-bytes'],
   quorum: ['x-stream-filter-size-bytes'],
+  stream: redeliveryArguments,
 }
 
 /** Lists the arguments of a queue that RabbitMQ rejects only from 4.3 on. Empty if `version` is older. */
@@ -47,6 +44,7 @@ export function listRejectedArguments(type: string, args: JsonObject, version: s
 
 const capabilitiesBySetting: readonly [RegExp, Capability][] = [
   [/^(x-)?consumer-timeout$/, 'queueConsumerTimeout'],
+  [/^target-group-size$/, 'targetGroupSize'],
   [/^(x-)?stream-filter-size-bytes$/, 'streamFilterSize'],
   [/^(x-)?(delayed-retry-(type|min|max)|consumer-disconnected-timeout)$/, 'quorumRedeliverySettings'],
 ]

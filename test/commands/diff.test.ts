@@ -121,11 +121,21 @@ To apply this, add --replace --allow-data-loss.
     expect(stdout).toContain(`\u001b[33m${' '.repeat(35)}keeps 1 message\u001b[39m\n`)
   })
 
-  it('names protected virtual hosts that --prune-vhosts leaves alone', async () => {
+  it.each([
+    ['string', 'The vhost "legacy" is protected and was not pruned.\n'],
+    ['json', '"protected":[{"kind":"vhost","name":"legacy"}]'],
+    ['csv', '"keep","vhost","","legacy","","protected"'],
+  ])('names protected virtual hosts that --prune-vhosts leaves alone, as %s', async (formatter, expected) => {
     const vhosts = [{name: '/'}, {name: 'legacy', metadata: {protected_from_deletion: true}}]
     mockBroker(undefined, vhosts)
-    const {stdout} = await run('diff', '--prune-vhosts', writeDefinitionsFile('vhosts: [{name: /}]'))
-    expect(stdout).toContain('The vhost "legacy" is protected and was not pruned.\n')
+    const {stdout} = await run(
+      'diff',
+      '--prune-vhosts',
+      '--formatter',
+      formatter,
+      writeDefinitionsFile('vhosts: [{name: /}]'),
+    )
+    expect(stdout).toContain(expected)
   })
 
   for (const [queues, exitCode] of [

@@ -230,7 +230,6 @@ describe('import_definitions', () => {
       'Error:\nValidation failed\n\nbad: "x"\n (//x)\nSome of the definitions may have been imported.\n',
       69,
     ],
-    ['Exceeded HTTP request body size limit', 'Error:\nExceeded HTTP request body size limit\n', 69],
   ] as const) {
     it(`prints an error for the reason ${JSON.stringify(reason)}`, async () => {
       vhosts('orders')
@@ -238,6 +237,16 @@ describe('import_definitions', () => {
       expect(await run('-q', ...argv)).toEqual({exitCode, stdout: '', stderr})
     })
   }
+
+  it.each([
+    [400, {error: 'bad_request', reason: 'Exceeded HTTP request body size limit'}],
+    [413, '<html>Request Entity Too Large</html>'],
+  ])('names the cures if the request is too large, with status %i', async (status, body) => {
+    vhosts('orders')
+    post().reply(status, body)
+    const stderr = expect.stringMatching(/^Error: nothing was changed: .*Use apply.*management\.http\.max_body_size/)
+    expect(await run('-q', ...argv)).toEqual({exitCode: 69, stdout: '', stderr})
+  })
 
   it('reports that a part may have been imported if the broker crashes', async () => {
     vhosts('orders')

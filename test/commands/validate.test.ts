@@ -70,7 +70,10 @@ describe('validate', () => {
       'queues:\n  - {name: "${HOME}"}',
       ':2: write ${env:NAME} or ${file:PATH} for a reference, and $${ for a plain ${.',
     ],
-    ['a: b: c', ':1:4: invalid YAML (block as implicit key).'],
+    [
+      'a: b: c',
+      ':1:4: unexpected colon, or wrong indentation here or on the next line. If this is text, put it in quotes.',
+    ],
     ['- a', ': the file has no definitions: expected a top-level field such as "queues".'],
     ['', ': the file is empty.'],
     [
@@ -208,16 +211,6 @@ policies:
       stdout: 'The files are valid: 4 objects.\n',
       stderr: '',
     })
-  })
-
-  it('accepts any argument in an export, since the broker has accepted it', async () => {
-    const queue = {
-      name: 'a',
-      vhost: '/',
-      arguments: {'x-queue-type': 'quorum', 'x-delivery-limit': '5', 'x-max-age': 1},
-    }
-    const file = write('taken.json', JSON.stringify({rabbitmq_version: '4.3.0', queues: [queue]}))
-    expect(await run('validate', file)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   it('lists referenced objects that are missing, if the files define their category', async () => {

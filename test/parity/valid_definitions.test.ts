@@ -1,6 +1,5 @@
 import {expect, it} from 'vitest'
-
-import {queue} from '../../src/operations/definitions/kinds/index.js'
+import {listQueueProblems} from '../../src/operations/definitions/kinds/arguments.js'
 import {policySettings, queueArguments} from '../../src/operations/definitions/kinds/known_settings.js'
 import {findSchemaViolations} from '../../src/operations/definitions/load/schema.js'
 import {callApi} from '../helpers/broker/api.js'
@@ -43,7 +42,7 @@ it('validate accepts every queue argument that the broker accepts and uses', asy
     // What a version does not read may have any value.
     if (await declare(type, name, {})) return taken
     for (const value of values)
-      if (isWrong({queues: [{name, arguments: {[name]: value}}]}) && (await declare(type, name, value)))
+      if (listQueueProblems({arguments: {[name]: value}}).length > 0 && (await declare(type, name, value)))
         taken.push(`${name}: ${JSON.stringify(value)} (${type})`)
     return taken
   }
@@ -74,7 +73,9 @@ it('validate accepts every argument that the broker accepts for a queue type', a
       arguments: queueArguments,
     })
     if (status < 300) await callApi(broker, 'DELETE', `/queues/%2F/${type}${name}`)
-    const isRefused = queue.findFieldConflict?.({name, arguments: queueArguments} as never, false) !== undefined
+    const isRefused = listQueueProblems({type, arguments: queueArguments} as never).some(({message}) =>
+      message.includes('cannot have'),
+    )
     return isRefused && status < 300 ? [`${type} ${name}`] : []
   }
   const names = Object.keys(queueArguments).filter((name) => name !== 'x-queue-type')

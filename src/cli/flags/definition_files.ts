@@ -6,7 +6,7 @@ import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
 import {describeSyntaxError, type JsonObject, parseUserJson} from '../../lib/json.js'
 import type {Context} from '../../output/context.js'
 import {replaceFile} from '../../output/files.js'
-import {NotText, readStdinText, readTextFile} from '../../output/input.js'
+import {inputLimits, readStdinText, readTextFile} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
 
 export const formatFlag = {
@@ -55,8 +55,8 @@ export function assertWritableFile(path: string): void {
 /** Reads a file, or standard input if `path` is `undefined`. @throws ToolError (65) */
 export async function readDefinitionsText(io: Io, path: string | undefined): Promise<string> {
   if (path === undefined) return readStdinText(io)
-  const text = await readTextFile(path).catch((error: unknown) => {
-    throw error instanceof NotText ? error : toFileError(error, path, 'read from')
+  const text = await readTextFile(path, inputLimits.document).catch((error: unknown) => {
+    throw error instanceof ToolError ? error : toFileError(error, path, 'read from')
   })
   if (text === '') throw createDataError(`File ${path} is zero-sized`)
   return text

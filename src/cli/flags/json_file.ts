@@ -2,7 +2,7 @@ import {getOrCompute} from '../../lib/collections.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {describeSyntaxError, parseUserJson} from '../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../lib/redact.js'
-import {readStdinText, readTextFile} from '../../output/input.js'
+import {inputLimits, readStdinText, readTextFile} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
 
 /** A file is read only once, because it may be a pipe, and because `batch` must send the text that it validated. */
@@ -31,7 +31,8 @@ export const readJsonFile = async (io: Io, path: string): Promise<string> =>
 async function readValidJson(io: Io, path: string): Promise<string> {
   const createError = (problem: string) =>
     new ToolError(`${path === '-' ? 'Standard input' : `The file ${path}`} ${problem}.`, 'dataError')
-  const text = await (path === '-' ? readStdinText(io) : readTextFile(path)).catch(({code}: NodeJS.ErrnoException) => {
+  const reading = path === '-' ? readStdinText(io) : readTextFile(path, inputLimits.document)
+  const text = await reading.catch(({code}: NodeJS.ErrnoException) => {
     throw createError(code === 'ENOENT' ? 'does not exist' : `cannot be read (${code})`)
   })
   if (text.trim() === '') throw createError('is empty')

@@ -13,7 +13,7 @@ import {findBinaryHeader, listUnpublishableHeaders, omitUnpublishable} from '../
 import {ToolError} from '../../lib/errors.js'
 import {isObject, type JsonObject, omitFields, parseUserJson} from '../../lib/json.js'
 import {pluralize} from '../../lib/text.js'
-import {NotText, openInput, readBytes, readTextLines, splitLines} from '../../output/input.js'
+import {inputLimits, NotText, openInput, readBytes, readPayloadLines, readTextLines} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
 import {timeout, vhost} from '../parser/flags.js'
 import {pairsFlag, parsePairs} from './pairs.js'
@@ -88,7 +88,7 @@ export async function* readInputMessages(
   }
   const input =
     file === undefined ? [Buffer.from(payload ?? '')] : await openInput(io, file).catch(throwReadError(file))
-  for await (const line of splitLines(input)) yield {...template, ...encodePayload(line)}
+  for await (const line of readPayloadLines(input, 'the input')) yield {...template, ...encodePayload(line)}
 }
 
 /** Whether an input is a file that can be read again, unlike standard input (`-`) or a pipe. */
@@ -127,7 +127,8 @@ async function countRecords(records: AsyncIterable<InputMessage>): Promise<numbe
 async function* readRecords(io: Io, file: string, flags: PublishFlags): AsyncGenerator<InputMessage> {
   let lineNumber = 0
   try {
-    for await (const text of readTextLines(await openInput(io, file).catch(throwReadError(file)), '--from')) {
+    const input = await openInput(io, file).catch(throwReadError(file))
+    for await (const text of readTextLines(input, '--from', inputLimits.message)) {
       lineNumber++
       if (text.trim() !== '') yield {...(await parseRecord(text, lineNumber, flags)), line: lineNumber}
     }
@@ -189,5 +190,6 @@ const createLineError = (line: number, reason: string) =>
   new ToolError(`line ${line} of --from ${reason}.`, 'dataError')
 
 const throwReadError = (file: string) => (error: NodeJS.ErrnoException) => {
+  if (error instanceof ToolError) throw error
   throw new ToolError(`the file ${file} cannot be read (${error.code}).`, 'dataError')
 }

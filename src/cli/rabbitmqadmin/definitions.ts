@@ -1,5 +1,5 @@
 import {serializeExport} from '../../client/api/definitions/export.js'
-import {assertImportable} from '../../client/api/definitions/import.js'
+import {assertHasVhosts, assertImportable} from '../../client/api/definitions/import.js'
 import {getItems} from '../../client/api/definitions/items.js'
 import * as deletionMarks from '../../client/api/exchanges/deletion_marks.js'
 import {omitTemporary} from '../../client/api/permissions/marker.js'
@@ -8,7 +8,7 @@ import {isObject, type JsonObject, parseUserJson} from '../../lib/json.js'
 import {withoutUndefinedDefaultType} from '../../model/undefined_queue_type.js'
 import {assertNoForeignUri} from '../../operations/state/link_uris.js'
 import {replaceFile} from '../../output/files.js'
-import {readTextFile} from '../../output/input.js'
+import {inputLimits, readTextFile} from '../../output/input.js'
 import {AdminCommandError, AdminUsageError, throwFileError} from './errors.js'
 import type {AdminSession} from './session.js'
 
@@ -32,7 +32,7 @@ export async function exportDefinitions(session: AdminSession, args: readonly st
 export async function importDefinitions(session: AdminSession, args: readonly string[]): Promise<void> {
   const file = parseFileArgument(args)
   const apiPath = getDefinitionsPath(session)
-  const text = await readTextFile(file).catch(throwFileError(file, 'read'))
+  const text = await readTextFile(file, inputLimits.document).catch(throwFileError(file, 'read'))
   const definitions = await parseUserJson(text).catch(() => {
     // The parser's message may quote a password.
     throw new AdminCommandError(`The file ${file} is not valid JSON.`)
@@ -40,8 +40,11 @@ export async function importDefinitions(session: AdminSession, args: readonly st
   const {vhost} = session.settings
   const exchanges = isObject(definitions) ? getItems(definitions, 'exchanges') : []
   await session.send(apiPath, async (client) => {
-    if (isObject(definitions) && vhost) assertNoForeignUri(getItems(definitions, 'parameters'), vhost)
-    if (isObject(definitions)) await assertImportable(client, definitions)
+    if (isObject(definitions)) {
+      if (vhost) assertNoForeignUri(getItems(definitions, 'parameters'), vhost, definitions.original_vhost_name)
+      else assertHasVhosts(definitions)
+      await assertImportable(client, definitions)
+    }
     await deletionMarks.clearBeforeImport(
       client,
       vhost ? exchanges.map((exchange) => ({...exchange, vhost})) : exchanges,

@@ -1,5 +1,6 @@
 import {type HttpError, ignoreStatus, ToolError, translateStatus} from '../../lib/errors.js'
 import {emptyIfUnsupported, FeatureFlagUnsupported, rejectionError} from '../broker_errors.js'
+import {cachePerClient} from '../http/cache.js'
 import type {HttpClient} from '../http/client.js'
 import {path} from '../http/path.js'
 import * as nodeVersions from './nodes/versions.js'
@@ -111,12 +112,16 @@ export async function listDeprecated(client: HttpClient, scope: 'all' | 'used'):
   return client.list<DeprecatedFeature>(`/deprecated-features${scope === 'used' ? '/used' : ''}`, {}, {name: 'string'})
 }
 
-/** Whether the serving node is known to deny queues that are neither durable nor exclusive: `GET /api/deprecated-features`. */
-export async function deniesTransientQueues(client: HttpClient): Promise<boolean> {
-  if (!(await nodeSupports(client, 'deprecatedFeatureStates'))) return false
-  const all = await listDeprecated(client, 'all')
-  return all.some(({name, state}) => name === 'transient_nonexcl_queues' && state === 'denied')
-}
+/** Lists the deprecated features that the serving node is known to deny: `GET /api/deprecated-features` (cached). */
+export const listDenied = cachePerClient(async (client) => {
+  if (!(await nodeSupports(client, 'deprecatedFeatureStates'))) return []
+  const all = await listDeprecated(client, 'all').catch(ignoreStatus(401, 403))
+  return (all ?? []).filter(({state}) => state === 'denied').map(({name}) => name)
+})
+
+/** Whether the serving node is known to deny queues that are neither durable nor exclusive. */
+export const deniesTransientQueues = async (client: HttpClient): Promise<boolean> =>
+  (await listDenied(client)).includes('transient_nonexcl_queues')
 
 /** The cause and the remedy, where the broker gives none, if `deniesTransientQueues` is true. */
 export const transientQueueDenial =

@@ -1,6 +1,6 @@
 import {listUris, parseUri} from '../../lib/amqp_uri.js'
 import {ToolError} from '../../lib/errors.js'
-import {isObject, type JsonObject} from '../../lib/json.js'
+import {isObject, type Json, type JsonObject} from '../../lib/json.js'
 
 const isLink = ({component}: JsonObject) => /^(?:shovel$|federation-)/.test(String(component))
 
@@ -27,10 +27,29 @@ export function describeForeignUri(parameter: JsonObject, vhost: string): string
   return undefined
 }
 
-/** Throws ToolError (65) if `describeForeignUri` finds a problem in a parameter to be imported into `vhost`. */
-export function assertNoForeignUri(parameters: readonly JsonObject[], vhost: string): void {
+/**
+ * Returns the problem if a shovel is copied from the virtual host `original` to `vhost`, but a URI still names `original`. The
+ * copy would take or duplicate the messages of the original. Any host counts, because a cluster can have many names.
+ */
+export function describeStaleUri(
+  {component, value}: JsonObject,
+  vhost: string,
+  original: Json | undefined,
+): string | undefined {
+  const isCopy = component === 'shovel' && original !== undefined && original !== vhost
+  const stale = isCopy && listUris(value).find(({uri}) => parseUri(uri)?.vhost === original)
+  if (!stale) return undefined
+  return `its ${stale.field} would still use vhost ${JSON.stringify(original)}: change its URIs, or remove it from the file`
+}
+
+/**
+ * Throws ToolError (65) if `describeStaleUri` or `describeForeignUri` finds a problem in a parameter to be imported into `vhost`.
+ *
+ * @param original the `original_vhost_name` of the definitions
+ */
+export function assertNoForeignUri(parameters: readonly JsonObject[], vhost: string, original: Json | undefined): void {
   for (const parameter of parameters) {
-    const reason = describeForeignUri(parameter, vhost)
+    const reason = describeStaleUri(parameter, vhost, original) ?? describeForeignUri(parameter, vhost)
     if (reason)
       throw new ToolError(`--vhost does not allow parameter ${JSON.stringify(parameter.name)}: ${reason}.`, 'dataError')
   }

@@ -229,7 +229,7 @@ describe('a document', () => {
   })
 
   it('may have thousands of problems in JSON', async () => {
-    const queues = Array.from({length: 5000}, (_, index) => ({name: `q${index}`, x: 1}))
+    const queues = Array.from({length: 5000}, (_, index) => ({name: `q${index}`, durable: 1}))
     expect(await run('validate', define(JSON.stringify({queues}, null, 1)))).toEqual(refusal('and 4980 more'))
   })
 
@@ -289,7 +289,7 @@ describe('the output', () => {
   })
 
   it('escapes errors', async () => {
-    const {stderr} = await run('validate', define({[forgery]: 1, queues: [{name: `\${file:/${forgery}}`}]}))
+    const {stderr} = await run('validate', define({rmqctl: {[forgery]: 1}, queues: [{name: `\${file:/${forgery}}`}]}))
     expect(stderr.trimEnd().split('\n')).toHaveLength(3)
     expect(stderr).not.toMatch(forged)
   })

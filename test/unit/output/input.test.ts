@@ -1,9 +1,9 @@
-import {readdirSync, readFileSync} from 'node:fs'
+import {readdirSync, readFileSync, truncateSync} from 'node:fs'
 import {join} from 'node:path'
 
 import {describe, expect, it} from 'vitest'
 
-import {decodeText, NotText, readTextLines} from '../../../src/output/input.js'
+import {decodeText, NotText, readTextFile, readTextFileSync, readTextLines} from '../../../src/output/input.js'
 import {root} from '../../helpers/paths.js'
 import {runProcess, runShared} from '../../helpers/process.js'
 import {startStubBroker, writeTemporaryFile} from '../../helpers/stub_broker.js'
@@ -56,7 +56,6 @@ describe('text input', () => {
     expect(files.filter((file) => reads.test(readFileSync(join(root, 'src', file), 'utf8'))).sort()).toEqual([
       'cli/help/doc_formatter.ts', // rmqctl's own documentation
       'cli/parser/doc_pages.ts', // the same
-      'cli/runners/fleet/run.ts', // copies the bytes of stdin for each profile
       'cli/via/local_tools.ts', // wrapper scripts in PATH
       'config/system_ca.ts', // the PEM files of the system
       'config/tunnels/program.ts', // the output of ssh and kubectl
@@ -170,10 +169,65 @@ describe.each(Object.entries(sources))('%s', (_, {text, args, refused}) => {
 })
 
 describe('a message payload', () => {
-  it.each([[['-']], [['-', '--each-line']]])('stays bytes: publish_message %j', async (args) => {
+  async function publish(stdin: Buffer, ...options: string[]) {
     const {env, writes} = await startStubBroker(responses)
-    const stdin = utf16('ä')
-    await runProcess(['publish_message', '--routing-key', 'q', ...args], {env, stdin})
-    expect(writes().map(({body}) => JSON.parse(body).payload)).toEqual([stdin.toString('base64')])
+    const outcome = await runProcess(['publish_message', '--routing-key', 'q', '-', ...options], {env, stdin})
+    return {...outcome, payloads: writes().map(({body}) => JSON.parse(body).payload)}
+  }
+
+  it('stays bytes', async () => {
+    expect((await publish(utf16('ä'))).payloads).toEqual([utf16('ä').toString('base64')])
+    expect((await publish(withBom('a\r'))).payloads).toEqual(['\ufeffa\r'])
+  })
+
+  it('with --each-line loses only the byte order mark at the start of the input', async () => {
+    const stdin = Buffer.concat([withBom('a\r\n\ufeffb\rc\n'), latin1('ä')])
+    expect((await publish(stdin, '--each-line')).payloads).toEqual(['a', '\ufeffb\rc', latin1('ä').toString('base64')])
+  })
+
+  it('with --each-line is refused in UTF-16, whose newline has two bytes', async () => {
+    const stderr = expect.stringContaining('save it as UTF-8')
+    expect(await publish(utf16('a\nb\n'), '--each-line')).toMatchObject({exitCode: 65, stderr, payloads: []})
+  })
+})
+
+it('a batch with CR line ends runs each of its commands', async () => {
+  const {env, writes} = await startStubBroker(responses)
+  const stdin = '# users\radd_user a s3cret\radd_user b s3cret\r'
+  expect(await runShared(['batch', '-'], {env, stdin})).toMatchObject({exitCode: 0})
+  expect(writes()).toHaveLength(2)
+})
+
+describe('input beyond its limit', () => {
+  /** The file is sparse, so it takes no space. */
+  function writeHugeFile(): string {
+    const file = writeTemporaryFile('huge', '')
+    truncateSync(file, 600e6)
+    return file
+  }
+
+  it.each<[string, number, number]>([
+    ['validate FILE', 100, 65],
+    ['import_definitions FILE', 100, 65],
+    ['batch FILE', 100, 65],
+    ['set_policy p ^ @FILE', 100, 65],
+    ['whoami --config FILE', 10, 78],
+    ['whoami --username a --password-file FILE', 10, 78],
+    ['publish_message --routing-key q --file FILE', 200, 65],
+    ['publish_message --routing-key q --each-line --file FILE', 200, 65],
+    ['publish_message --from FILE', 200, 65],
+  ])('is refused by %s at %i MB', async (line, limit, exitCode) => {
+    const {env, writes} = await startStubBroker(responses)
+    const stderr = expect.stringContaining(`larger than the limit of ${limit} MB`)
+    expect(await runShared(line.replace('FILE', writeHugeFile()).split(' '), {env})).toMatchObject({exitCode, stderr})
+    expect(writes()).toEqual([])
+  })
+
+  it('is read up to the last byte of the limit', async () => {
+    const [fitting, exceeding] = [1e6, 1e6 + 1].map((size) => writeTemporaryFile('input', 'a'.repeat(size)))
+    for (const read of [readTextFile, async (path: string, limit: number) => readTextFileSync(path, limit)]) {
+      expect(await read(fitting as string, 1)).toHaveLength(1e6)
+      await expect(read(exceeding as string, 1)).rejects.toThrow('larger than the limit of 1 MB')
+    }
   })
 })

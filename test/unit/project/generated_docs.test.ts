@@ -5,7 +5,7 @@ import {commandsPage} from '../../../scripts/commands_page.js'
 import {compatibilityPage} from '../../../scripts/compatibility_page.js'
 import {dataSourcesPage} from '../../../scripts/data_sources_page.js'
 import {type CatalogueCommand, httpSupport} from '../../../scripts/parity_page.js'
-import {schema} from '../../../src/operations/definitions/load/schema.js'
+import {schemaFile} from '../../../scripts/schema_file.js'
 import {root} from '../../helpers/paths.js'
 import {manifest} from '../../helpers/sources.js'
 
@@ -34,6 +34,6 @@ describe('npm run docs', () => {
   })
 
   it('has been run since the schema of definitions changed', () => {
-    expect(readDoc('definitions.schema.json')).toBe(`${JSON.stringify(schema, null, 2)}\n`)
+    expect(readDoc('definitions.schema.json')).toBe(schemaFile)
   })
 })

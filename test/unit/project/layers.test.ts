@@ -236,6 +236,8 @@ describe('src', () => {
       'model/byte_pattern.ts', // V8
       'client/http/connection_errors.ts', // OpenSSL and undici
       'lib/json.ts', // V8
+      'config/toml.ts', // smol-toml
+      'operations/definitions/load/yaml.ts', // the yaml package
     ]
     // These only trim a message for display.
     const trimming = ['cli/base/api.ts', 'cli/help/rmqctl_pages.ts']

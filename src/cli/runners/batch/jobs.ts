@@ -1,7 +1,7 @@
 import {exitCodes, ToolError} from '../../../lib/errors.js'
 import {pluralize, toClause} from '../../../lib/text.js'
 import {Capture} from '../../../output/capture.js'
-import {readStdinText, readTextFileSync} from '../../../output/input.js'
+import {inputLimits, readStdinText, readTextFileSync} from '../../../output/input.js'
 import type {Io} from '../../../output/io.js'
 import {toSignalExitCode} from '../../../output/termination.js'
 import {ApiCommand} from '../../base/api.js'
@@ -126,7 +126,7 @@ function withQuiet(invocation: CommandInvocation, batch: BatchContext): CommandI
 export async function readBatch(io: Io, file: string): Promise<string> {
   if (file === '-') return readStdinText(io)
   try {
-    return readTextFileSync(file)
+    return readTextFileSync(file, inputLimits.document)
   } catch (error) {
     throw new ToolError(`The file ${file} cannot be read (${(error as NodeJS.ErrnoException).code}).`, 'dataError')
   }

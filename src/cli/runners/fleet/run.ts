@@ -1,6 +1,5 @@
 import {isUtf8} from 'node:buffer'
 import {Readable} from 'node:stream'
-import {buffer} from 'node:stream/consumers'
 import {assertOwnUrl, omitClusterVariables} from '../../../config/clusters.js'
 import {findSetting} from '../../../config/layers.js'
 import {readProfiles} from '../../../config/profiles.js'
@@ -12,6 +11,7 @@ import {pluralize} from '../../../lib/text.js'
 import {wildcardsToRegExp} from '../../../lib/wildcards.js'
 import {Capture} from '../../../output/capture.js'
 import type {Context} from '../../../output/context.js'
+import {readBytes} from '../../../output/input.js'
 import type {Io} from '../../../output/io.js'
 import {ListCommand} from '../../base/list.js'
 import {createCommand, type Scope} from '../../oclif/scope.js'
@@ -47,7 +47,7 @@ function shareStdin(io: Io): () => Readable {
   let bytes: Promise<Buffer> | undefined
   async function* read() {
     if (io.stdin.isTTY) return
-    bytes ??= buffer(io.stdin)
+    bytes ??= readBytes(io, '-')
     yield await bytes
   }
   return () => Readable.from(read())

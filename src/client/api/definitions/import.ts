@@ -1,5 +1,5 @@
 import {HttpError, ignoreError, NothingChanged, ToolError} from '../../../lib/errors.js'
-import {isObject, isSameJson, type Json, type JsonObject} from '../../../lib/json.js'
+import {isObject, isSameJson, type Json, type JsonObject, stringify} from '../../../lib/json.js'
 import {formatList} from '../../../lib/text.js'
 import {listItemFeatures, listVhostFeatures} from '../../../model/required_features.js'
 import {withoutUndefinedDefaultType, withoutUndefinedQueueType} from '../../../model/undefined_queue_type.js'
@@ -15,7 +15,15 @@ import {checkRequest} from '../users/lockout.js'
 import {assertSupported, clusterSupports, nodeSupports} from '../versions.js'
 import * as vhosts from '../vhosts/index.js'
 import {exportAll} from './export.js'
-import {describeOwner, getItems, getKey, identityFields, listArgumentOwners, mapItems} from './items.js'
+import {
+  describeOwner,
+  getItems,
+  getKey,
+  identityFields,
+  listArgumentOwners,
+  mapItems,
+  vhostCategories,
+} from './items.js'
 
 /**
  * Imports definitions and waits for the broker to finish: `POST /api/definitions`. A failed import is not rolled back.
@@ -43,17 +51,32 @@ export async function importAll(client: HttpClient, file: JsonObject): Promise<v
   let cleanupError: PermissionCleanupError | undefined
   try {
     if (newVhosts.length > 0) {
-      cleanupError = await importNewVhosts(client, newVhosts, getItems(definitions, 'permissions'))
+      cleanupError = await importNewVhosts(client, newVhosts, body)
       body.vhosts = (definitions.vhosts as JsonObject[]).filter((item) => !newVhosts.includes(item))
     }
     await client.post('/definitions', body)
   } catch (error) {
+    if (HttpError.is(error, 413) || (HttpError.is(error, 400) && /body size limit/i.test(error.reason)))
+      throw new NothingChanged(tooLargeReason, 'unavailable')
     if (HttpError.is(error, 400)) throw toImportError(error.reason, newVhosts.length > 0)
     if (HttpError.is(error, 500))
       throw new ToolError(`${error.message} ${partialImportNotice}`, 'unavailable', {cause: error})
     throw error
   }
   if (cleanupError) throw cleanupError
+}
+
+const tooLargeReason =
+  'the definitions are too large for one request. Use apply, which sends them in parts, or raise management.http.max_body_size, and the limit of any proxy.'
+
+/** @throws NothingChanged (69, as rabbitmqctl exits) for the export of one virtual host, which the broker answers with 500 */
+export function assertHasVhosts(definitions: JsonObject): void {
+  const category = vhostCategories.find((each) => getItems(definitions, each).some(({vhost}) => vhost === undefined))
+  if (category)
+    throw new NothingChanged(
+      `the ${category} in the file have no vhost, as in an export of one virtual host: specify the target with --vhost.`,
+      'unavailable',
+    )
 }
 
 /**
@@ -107,24 +130,32 @@ export async function assertImportable(
 /** Some RabbitMQ versions export `undefined` or `classic` for a field that was never set. */
 const toMetadataText = (value: Json | undefined) => String(value ?? '').replace(/^(undefined|classic)$/, '')
 
-/** Returns a PermissionCleanupError instead of throwing it, so that the rest of the import runs first. */
-async function importNewVhosts(client: HttpClient, items: JsonObject[], permissions: JsonObject[]) {
+/** No broker or proxy limits requests to fewer bytes. */
+const alwaysAcceptedBytes = 1000
+
+/**
+ * Returns a PermissionCleanupError instead of throwing it, so that the rest of the import runs first. The request is padded to
+ * the size of `mainImport`, so that a limit on the size, which the API does not reveal, stops the import before any change.
+ */
+async function importNewVhosts(client: HttpClient, items: JsonObject[], mainImport: JsonObject) {
   const names = items.map(({name}) => String(name))
+  const missingBytes = (await measureJson(mainImport)) - (await measureJson({vhosts: items, padding: ''}))
+  const body = {vhosts: items, ...(missingBytes > alwaysAcceptedBytes && {padding: ' '.repeat(missingBytes)})}
   try {
     // An import into 3.8.19 would lose the descriptions.
     if (!(await nodeSupports(client, 'vhostMetadataUpdate'))) await createSeparately(client, items)
-    else
-      await createVhosts(client, names, (outcomeIfLost) =>
-        client.post('/definitions', {vhosts: items}, {outcomeIfLost}),
-      )
+    else await createVhosts(client, names, (outcomeIfLost) => client.post('/definitions', body, {outcomeIfLost}))
     return undefined
   } catch (error) {
     if (!(error instanceof PermissionCleanupError)) throw error
     const {name: caller} = await session.whoami(client)
+    const permissions = getItems(mainImport, 'permissions')
     const isOverwritten = (name: string) => permissions.some(({user, vhost}) => user === caller && vhost === name)
     return error.vhosts.every(isOverwritten) ? undefined : error
   }
 }
+
+const measureJson = async (value: JsonObject) => Buffer.byteLength(await stringify(value))
 
 /** Throws a PermissionCleanupError only after all the virtual hosts have been created. */
 async function createSeparately(client: HttpClient, items: JsonObject[]): Promise<void> {
@@ -200,7 +231,7 @@ function repairOperatorPolicy(parameter: JsonObject): JsonObject {
 function toImportError(reason: string, hasNewVhosts: boolean): ToolError {
   const [, vhost] = /^no_such_vhost: (".*")$/s.exec(reason) ?? []
   if (vhost !== undefined) return new VhostNotFound(JSON.parse(vhost) as string)
-  const isNothingImported = !hasNewVhosts && /body size limit|parse_json/i.test(reason)
+  const isNothingImported = !hasNewVhosts && /parse_json/i.test(reason)
   const lines = [unquoteBinary(reason).trimEnd(), suggestComponentPlugin(reason), partialImportNotice]
   return rejectionError(isNothingImported ? reason : lines.filter(Boolean).join('\n'))
 }

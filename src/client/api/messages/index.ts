@@ -32,7 +32,8 @@ export type Message = {
 
 /** Encodes a payload as text if it is UTF-8, and otherwise in Base64. */
 export const encodePayload = (bytes: Buffer): Pick<Message, 'payload' | 'payload_encoding'> =>
-  isUtf8(bytes)
+  // As JSON, text can grow sixfold, and a string holds at most 536 million characters.
+  bytes.length < 80e6 && isUtf8(bytes)
     ? {payload: bytes.toString(), payload_encoding: 'string'}
     : {payload: bytes.toString('base64'), payload_encoding: 'base64'}
 

@@ -7,10 +7,11 @@ import {type Json, type JsonObject, omitFields} from '../../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../../lib/redact.js'
 import {groupByCategory} from '../apply/undo.js'
 import {binding, exchange, kinds, queue, sortByKindAndName, topicPermission, user, vhost} from '../kinds/index.js'
-import {isDefaultValue, isInVhost, itemKeyOf, type Kind, toDefinition} from '../kinds/kind.js'
-import {mapScalars} from '../kinds/values.js'
+import {type DefinitionItem, isDefaultValue, isInVhost, itemKeyOf, type Kind, toDefinition} from '../kinds/kind.js'
+import {mapScalars, toMap} from '../kinds/values.js'
 import {mayContainSecrets} from '../load/secrets.js'
-import {fetchLiveState, type LiveState} from '../plan/live_state.js'
+import {listDependencies} from '../plan/dependencies.js'
+import {fetchLiveState} from '../plan/live_state.js'
 import {listReadableKinds} from '../plan/readable_kinds.js'
 import {escapeReferences, InterpolatedString, type Template} from './serialize.js'
 
@@ -44,17 +45,20 @@ export async function dump(client: HttpClient, onlyVhost?: string): Promise<Dump
   await assertAllBindingsListed(client, vhosts)
   const dumpedKinds = selectedKinds.filter((kind) => kind !== topicPermission || hasTopicPermissions)
   const references = new ReferenceFactory()
-  const items = sortByKindAndName(allItems.filter(({kind}) => dumpedKinds.includes(kind)))
-    .filter(({kind, item}) => isUserDefined(kind, item, live))
-    .map(({kind, item}) => {
-      const liveVhost = onlyVhost === undefined ? live.find(vhost, {name: item.vhost as Json}) : undefined
-      const {vhost: vhostName, ...fields} = withoutDefaults(kind, toEditableItem(kind, item, references, liveVhost))
-      const isVhostOmitted = vhostName === undefined || onlyVhost !== undefined
-      return [kind.category, isVhostOmitted ? fields : {...fields, vhost: vhostName}] as const
-    })
+  const selectedItems = selectUserDefined(allItems.filter(({kind}) => dumpedKinds.includes(kind)))
+  const items = sortByKindAndName(selectedItems).map(({kind, item}) => {
+    const liveVhost = onlyVhost === undefined ? live.find(vhost, {name: item.vhost as Json}) : undefined
+    const {vhost: vhostName, ...fields} = withoutDefaults(kind, toEditableItem(kind, item, references, liveVhost))
+    const isVhostOmitted = vhostName === undefined || onlyVhost !== undefined
+    return [kind.category, isVhostOmitted ? fields : {...fields, vhost: vhostName}] as const
+  })
+  const hasInvalidArguments = selectedItems.some(({kind, item}) => kind.listArgumentProblems?.(item).length)
   return {
     definitions: {
-      rmqctl: onlyVhost === undefined ? {covers_vhosts: true} : {vhost: onlyVhost},
+      rmqctl: {
+        ...(onlyVhost === undefined ? {covers_vhosts: true} : {vhost: onlyVhost}),
+        ...(hasInvalidArguments && {allow_invalid_arguments: true}),
+      },
       ...groupByCategory(items, dumpedKinds),
     },
     unreadable: scopeKinds.filter((kind) => !readableKinds.includes(kind)),
@@ -62,26 +66,38 @@ export async function dump(client: HttpClient, onlyVhost?: string): Promise<Dump
   }
 }
 
-/** Whether an object belongs in a dump: it is not temporary, and neither RabbitMQ nor a plugin has created it. */
-function isUserDefined(kind: Kind, item: JsonObject, live: LiveState): boolean {
-  if (kind.isBuiltIn?.(item) || kind.isLeftover?.(item)) return false
-  if (kind === queue) return !queue.isExemptFromPrune?.(item)
-  if (kind === exchange) return item.auto_delete !== true && !('x-internal-purpose' in (item.arguments as JsonObject))
-  if (kind !== binding) return true
-  const {vhost: vhostName, source, destination, destination_type: type} = item as Record<string, string>
-  const isEndUserDefined = (endKind: Kind, name = '') => {
-    // Every virtual host has the built-in exchanges, but a queue such as `amq.gen-…` exists only on this broker.
-    if (endKind === exchange && exchange.isBuiltIn?.({name})) return true
-    const endItem = live.find(endKind, {vhost: vhostName ?? '', name})
-    return endItem !== undefined && isUserDefined(endKind, endItem, live)
+/** Selects the objects that belong in a dump: those that are not temporary, and that neither RabbitMQ nor a plugin has created. */
+function selectUserDefined(allItems: readonly DefinitionItem[]): DefinitionItem[] {
+  const candidates = allItems.filter(({kind, item}) => {
+    if (kind.isBuiltIn?.(item) || kind.isLeftover?.(item)) return false
+    return kind === queue
+      ? !queue.isExemptFromPrune?.(item)
+      : kind !== exchange || !('x-internal-purpose' in toMap(item.arguments))
+  })
+  const toKey = ({kind, item}: DefinitionItem) => itemKeyOf(kind, item)
+  const listEnds = ({kind, item}: DefinitionItem) =>
+    listDependencies(kind, item).slice(1) as [DefinitionItem, DefinitionItem]
+  const bindings = candidates.filter(({kind}) => kind === binding)
+  const objects = candidates.filter(({kind}) => kind !== binding)
+  const autoDeleteKeys = new Set(objects.filter(({item}) => item.auto_delete === true).map(toKey))
+  const lastingKeys = new Set(objects.filter(({item}) => item.auto_delete !== true).map(toKey))
+  // Every virtual host has the built-in exchanges, but a queue such as `amq.gen-…` exists only on this broker.
+  const isLasting = (end: DefinitionItem) =>
+    lastingKeys.has(toKey(end)) || (end.kind === exchange && exchange.isBuiltIn?.(end.item))
+  // An auto-delete exchange lasts as long as any destination of its bindings, which may be another such exchange.
+  const autoDeleteRoutes = bindings.map(listEnds).filter(([source]) => autoDeleteKeys.has(toKey(source)))
+  for (let knownCount = -1; knownCount < lastingKeys.size; ) {
+    knownCount = lastingKeys.size
+    for (const [source, destination] of autoDeleteRoutes) if (isLasting(destination)) lastingKeys.add(toKey(source))
   }
-  return isEndUserDefined(exchange, source) && isEndUserDefined(type === 'queue' ? queue : exchange, destination)
+  return [...objects.filter(isLasting), ...bindings.filter((each) => listEnds(each).every(isLasting))]
 }
 
 /** @param liveVhost the definition of the object's virtual host, if it is part of the dump */
 function toEditableItem(kind: Kind, item: JsonObject, references: ReferenceFactory, liveVhost?: JsonObject) {
   // `apply` leaves an omitted password unchanged. A parameter, however, can only be written as a whole.
-  if (kind === user) return omitFields(item, ['password_hash', 'hashing_algorithm'])
+  if (kind === user)
+    return omitFields(item, ['hashing_algorithm', ...(item.password_hash === '' ? [] : ['password_hash'])])
   if (kind === queue) {
     // RabbitMQ's import reads the type only from the arguments.
     const {type, ...fields} = toDefinition(kind, item)
@@ -96,8 +112,8 @@ function toEditableItem(kind: Kind, item: JsonObject, references: ReferenceFacto
 }
 
 function withoutDefaults(kind: Kind, item: Template): Template {
-  // Omitted tags and limits are unmanaged, not empty.
-  const keptFields = [...(kind.schema.required as string[]), 'tags', 'limits']
+  // Omitted tags, limits and passwords are unmanaged, not empty.
+  const keptFields = [...(kind.schema.required as string[]), 'tags', 'limits', 'password_hash']
   const isNeeded = ([name, value]: readonly [string, Template[string]]) =>
     keptFields.includes(name) || !isDefaultValue(kind, name, value as Json)
   return Object.fromEntries(

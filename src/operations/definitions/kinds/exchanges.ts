@@ -1,6 +1,7 @@
 import * as exchanges from '../../../client/api/exchanges/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
+import {listExchangeProblems} from './arguments.js'
 import {type FindableKind, itemSchema, type Kind, listAcrossVhosts} from './kind.js'
 import {toMap} from './values.js'
 
@@ -50,6 +51,8 @@ export const exchange: FindableKind = {
   isBuiltIn: ({name}) => name === '' || String(name).startsWith('amq.'),
   isExemptFromPrune: ({internal, auto_delete, arguments: args}) =>
     internal === true || auto_delete === true || 'x-internal-purpose' in toMap(args),
+  listArgumentProblems: listExchangeProblems,
+  findBlocker: (item) => listExchangeProblems(item)[0]?.message,
   isImportable: true,
   create: (client, {vhost, name, ...declaration}) =>
     exchanges.declare(client, String(vhost), String(name), declaration as exchanges.ExchangeDeclaration),

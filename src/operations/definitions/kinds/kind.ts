@@ -45,12 +45,9 @@ export interface Kind {
   title?: (item: JsonObject) => string
   /** A short description, such as the type of a queue, that a plan may show for an object it creates or deletes. */
   detail?: (item: JsonObject) => string
-  /**
-   * Describes conflicting fields of an object in a definitions file, as a clause, or returns `undefined`.
-   *
-   * @param isExported whether the file is a RabbitMQ export, whose older broker may have accepted the conflict
-   */
-  findFieldConflict?: (item: JsonObject, isExported: boolean) => string | undefined
+  /** Describes conflicting fields of an object in a definitions file, as a clause, or returns `undefined`. */
+  findFieldConflict?: (item: JsonObject) => string | undefined
+  listArgumentProblems?: (item: JsonObject) => ArgumentProblem[]
   /** Fields of which an object has at most one. An override file that sets one removes the others. */
   mutuallyExclusiveFields?: readonly string[]
   /** Converts an object from a file or the broker to a comparable form. Omitted top-level fields are not compared. */
@@ -70,9 +67,12 @@ export interface Kind {
   /** Whether `--prune` keeps the object even though no file lists it. */
   isExemptFromPrune?: (item: JsonObject) => boolean
   /**
-   * Returns why the broker or rmqctl would reject an object, as a clause, or `undefined`. It is called during planning.
+   * Returns why the broker or rmqctl would reject an object, as a clause, or `undefined`. A plan calls it for each object
+   * that it would write, so an object that the broker already has passes.
    */
   findBlocker?: (item: JsonObject, live: JsonObject | undefined, version: string) => string | undefined
+  /** Like `findBlocker`, for the deletion of a live object. */
+  findRemovalBlocker?: (live: JsonObject, version: string) => string | undefined
   /** Lists the version-dependent RabbitMQ features needed to create or update an object. Default: `listItemFeatures`. */
   listFeatures?: (item: JsonObject, live: JsonObject | undefined) => FeatureName[]
   /** Converts a result of `normalize` to RabbitMQ's definitions format. By default, it is used unchanged. */
@@ -84,6 +84,15 @@ export interface Kind {
   /** Changes an existing object. Absent if the broker cannot do that, so that the object must be replaced. */
   update?: (client: HttpClient, item: JsonObject, live: JsonObject) => Promise<unknown>
   remove: (client: HttpClient, item: JsonObject, isLossAllowed: boolean, idlePeriods: IdlePeriods) => Promise<unknown>
+}
+
+/** An argument that has an invalid value, or does not suit the type of its queue. */
+export interface ArgumentProblem {
+  name: string
+  /** A clause, such as `arguments.x-max-length must be an integer`. */
+  message: string
+  /** Whether any version of RabbitMQ declares the object nevertheless, so that an export or a dump may have it. */
+  canBeHeld: boolean
 }
 
 export interface DefinitionItem {

@@ -2,11 +2,25 @@
  * JSON Schemas for policy keys and optional arguments. They reject only what every RabbitMQ version rejects or ignores.
  */
 
+import leven from 'leven'
+import type {Json, JsonObject} from '../../../lib/json.js'
+import {toMap} from './values.js'
+
 export const queueTypes = ['classic', 'quorum', 'stream']
 export const exchangeTypes = [
   ...['direct', 'fanout', 'topic', 'headers'],
   ...['x-consistent-hash', 'x-delayed-message', 'x-random'],
 ]
+
+/** Returns the known name of which `name` is a likely misspelling, such as `max-length` for `max-lenght`. */
+export const findIntendedName = (name: string, knownNames: readonly string[]): string | undefined =>
+  knownNames.includes(name) ? undefined : knownNames.find((known) => leven(known, name.toLowerCase()) <= 2)
+
+/** Only a misspelt queue type is known to be wrong, because plugins add types, and the API does not list them. */
+export function describeMistakenType(type: Json | undefined): string | undefined {
+  const intended = findIntendedName(String(type), queueTypes)
+  return intended && `there is no queue type ${type}: write ${intended}`
+}
 
 const stringSchema = {type: 'string'}
 export const patternSchema = {type: 'string', format: 'rabbitmq-pattern'}
@@ -45,6 +59,9 @@ const sharedSettings = {
 export const policySettings = {
   ...sharedSettings,
   'alternate-exchange': stringSchema,
+  'queue-master-locator': oneOf(...leaderLocators, 'min-masters'),
+  'shards-per-node': {...atLeast(0), description: 'Needs the sharding plugin'},
+  'routing-key': {...stringSchema, description: 'Needs the sharding plugin'},
   'federation-upstream': stringSchema,
   'federation-upstream-set': stringSchema,
   'federation-upstream-pattern': patternSchema,
@@ -74,8 +91,13 @@ export const operatorPolicyKeys: readonly (keyof typeof policySettings)[] = [
   'target-group-size',
 ]
 
+const tenYearsMs = 315_360_000_000
+
 export const queueArguments = {
   ...Object.fromEntries(Object.entries(sharedSettings).map(([name, schema]) => [`x-${name}`, schema])),
+  'x-message-ttl': {...sharedSettings['message-ttl'], maximum: tenYearsMs},
+  'x-expires': {...sharedSettings.expires, maximum: tenYearsMs},
+  'x-initial-cluster-size': atLeast(1),
   'x-queue-leader-locator': oneOf(...leaderLocators, 'min-masters'),
   'x-queue-type': stringSchema,
   'x-max-priority': {...atLeast(0), maximum: 255},
@@ -97,7 +119,7 @@ export const policyFields = {
     description: 'Such as message-ttl, max-length, dead-letter-exchange',
   },
   priority: {
-    type: 'integer',
+    type: 'number',
     default: 0,
     description: 'The matching policy with the highest priority applies',
   },
@@ -109,3 +131,68 @@ export const limits = {
   'max-queues': {type: 'integer'},
   'max-channels': {type: 'integer'},
 }
+
+/** Returns a clause if a map of limits has a name that the broker would reject. */
+export function describeUnknownLimit(value: Json | undefined, knownNames: readonly string[]): string | undefined {
+  const unknown = Object.keys(toMap(value)).find((name) => !knownNames.includes(name))
+  return unknown && `its limits are ${knownNames.join(' and ')}, not ${unknown}`
+}
+
+const withType = (type: string | string[], ...names: string[]) =>
+  Object.fromEntries(names.map((name) => [name, {type}]))
+const atBothEnds = (...names: string[]) => names.flatMap((name) => [`src-${name}`, `dest-${name}`])
+
+const linkSettings = {
+  'reconnect-delay': {type: 'number'},
+  'prefetch-count': {type: 'number'},
+  'ack-mode': oneOf('on-confirm', 'on-publish', 'no-ack'),
+}
+
+/** The settings of shovels and federation upstreams, for all protocols. */
+export const settingsByComponent = new Map<string, {required: string[]; properties: JsonObject}>(
+  Object.entries({
+    shovel: {
+      required: atBothEnds('uri'),
+      properties: {
+        ...linkSettings,
+        ...withType(['string', 'array'], ...atBothEnds('uri')),
+        ...withType(
+          'string',
+          ...atBothEnds('protocol', 'queue', 'exchange', 'exchange-key', 'address'),
+          'src-consumer-name',
+        ),
+        ...withType(
+          ['object', 'array'],
+          ...atBothEnds('queue-args'),
+          'src-consumer-args',
+          'internal_owner',
+          'publish-properties',
+        ),
+        ...withType(
+          ['object', 'array'],
+          'dest-publish-properties',
+          'dest-properties',
+          'dest-application-properties',
+          'dest-message-annotations',
+        ),
+        ...withType('boolean', ...atBothEnds('predeclared'), 'internal', 'add-forward-headers', 'add-timestamp-header'),
+        ...withType('boolean', 'dest-add-forward-headers', 'dest-add-timestamp-header'),
+        ...withType('number', 'src-prefetch-count', 'src-delete-after-duration'),
+        ...withType(['string', 'integer'], 'delete-after', 'src-delete-after'),
+      },
+    },
+    'federation-upstream': {
+      required: ['uri'],
+      properties: {
+        ...linkSettings,
+        ...withType(['string', 'array'], 'uri'),
+        ...withType('string', 'exchange', 'queue', 'consumer-tag', 'ha-policy'),
+        ...withType('number', 'max-hops', 'expires', 'message-ttl'),
+        ...withType('boolean', 'trust-user-id', 'bind-nowait'),
+        'resource-cleanup-mode': oneOf('default', 'never'),
+        'queue-type': oneOf('classic', 'quorum'),
+        'channel-use-mode': oneOf('multiple', 'single'),
+      },
+    },
+  }),
+)

@@ -3,11 +3,15 @@ import * as deletionMarks from '../../../client/api/exchanges/deletion_marks.js'
 import * as parameters from '../../../client/api/parameters.js'
 import * as session from '../../../client/api/session/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {listUris} from '../../../lib/amqp_uri.js'
 import {mapValues} from '../../../lib/collections.js'
 import {ignoreError, TooLarge} from '../../../lib/errors.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import {describeMisleadingUri} from '../../state/link_uris.js'
 import {itemSchema, type Kind} from './kind.js'
+import {settingsByComponent} from './known_settings.js'
+import {validate} from './validation.js'
+import {toMap} from './values.js'
 
 const valueSchemaForComponent = (component: string, value: JsonObject) => ({
   if: {properties: {component: {not: {const: component}}}},
@@ -59,11 +63,40 @@ export const parameter: Kind = {
   },
   isBuiltIn: ({component, value}) =>
     component === deletionMarks.component || (component === 'shovel' && isSelfDeletingShovel(value)),
-  findBlocker: describeMisleadingUri,
+  isExemptFromPrune: isInternalShovel,
+  findBlocker: (item) => describeMisleadingUri(item) ?? describeRejectedLink(item),
+  findRemovalBlocker: (live) =>
+    isInternalShovel(live) ? 'the shovel is protected: delete it with delete_shovel --force' : undefined,
   isImportable: true,
   create: set,
   update: set,
   remove: (client, item) => parameters.clear(client, item as parameters.Parameter),
+}
+
+/** Whether a shovel belongs to a plugin, so that rabbitmqctl deletes it only with `--force`. */
+export function isInternalShovel({component, value}: JsonObject): boolean {
+  return component === 'shovel' && toMap(value).internal === true
+}
+
+/** Returns why the broker would reject a shovel or a federation upstream, as a clause, or `undefined`. */
+function describeRejectedLink({component, value}: JsonObject): string | undefined {
+  const schema = settingsByComponent.get(String(component))
+  if (!schema) return undefined
+  const settings = toMap(value)
+  const [violation] = validate(schema, settings)
+  if (violation) return `${violation.path[0] ?? 'its value'} ${violation.message}`
+  const invalid = listUris(settings).find(({uri}) => !/^amqps?:\/\//i.test(uri))
+  if (invalid) return `${invalid.field} must start with amqp:// or amqps://`
+  return component === 'shovel'
+    ? (describeShovelEnd(settings, 'src') ?? describeShovelEnd(settings, 'dest'))
+    : undefined
+}
+
+function describeShovelEnd(settings: JsonObject, end: 'src' | 'dest'): string | undefined {
+  const has = (name: string) => `${end}-${name}` in settings
+  if (settings[`${end}-protocol`] === 'amqp10') return has('address') ? undefined : `AMQP 1.0 needs ${end}-address`
+  if (has('queue') && has('exchange')) return `it has both ${end}-queue and ${end}-exchange`
+  return end === 'dest' || has('queue') || has('exchange') ? undefined : 'it needs src-queue or src-exchange'
 }
 
 const toLiveItems = (liveParameters: readonly JsonObject[]) =>

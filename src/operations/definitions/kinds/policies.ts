@@ -1,12 +1,11 @@
 import * as policies from '../../../client/api/policies/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {supports} from '../../../model/capabilities.js'
 import type {Policy} from '../../../model/policy.js'
-import {isNewerSetting} from '../../../model/queue_arguments.js'
 import {itemSchema, type Kind, listAcrossVhosts} from './kind.js'
 import {policyFields} from './known_settings.js'
 import {parameterSchema} from './parameters.js'
+import {describeRejectedPolicy} from './policy_rules.js'
 import {toMap} from './values.js'
 
 const normalize = ({vhost, name, pattern, 'apply-to': applyTo = 'all', definition, priority = 0}: JsonObject) =>
@@ -25,13 +24,8 @@ function createPolicyOperations(kind: policies.PolicyKind) {
       return livePolicies.map((livePolicy) => normalize(livePolicy))
     },
     listAll: async (client: HttpClient) => (await policies.list(client, kind)).map((each) => normalize(each)),
-    findBlocker({definition}: JsonObject, _live: unknown, version: string) {
-      const newerKeys = Object.keys(toMap(definition)).filter((key) => isNewerSetting(key, version))
-      if (newerKeys.length > 0) return `RabbitMQ ${version} rejects ${newerKeys.join(', ')}`
-      const mirroringKeys = Object.keys(toMap(definition)).filter((key) => key.startsWith('ha-'))
-      if (mirroringKeys.length === 0 || supports(version, 'mirroring')) return undefined
-      return `RabbitMQ ${version} has no mirrored queues and rejects ${mirroringKeys.join(', ')}`
-    },
+    findBlocker: ({definition}: JsonObject, _live: unknown, version: string) =>
+      describeRejectedPolicy(kind, toMap(definition), version),
     isLeftover: ({name}: JsonObject) => String(name).startsWith(temporaryPolicyPrefix),
     create: set,
     update: set,

@@ -3,11 +3,12 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {type JsonObject, omitUndefined} from '../../../lib/json.js'
 import type {QueueDefinition} from '../../../model/behaviour/settings.js'
-import {listRejectedArguments, unsupportedArguments} from '../../../model/queue_arguments.js'
 import {keyOf} from '../../../model/topology.js'
 import {withoutUndefinedQueueType} from '../../../model/undefined_queue_type.js'
 import {writeIfIdle} from '../../state/idle_queues.js'
+import {describeRejectedArguments, listQueueProblems} from './arguments.js'
 import {type FindableKind, itemSchema, listAcrossVhosts, toDefinition} from './kind.js'
+import {describeMistakenType} from './known_settings.js'
 import {toMap} from './values.js'
 
 const queueFields = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arguments']
@@ -44,19 +45,15 @@ export const queue: FindableKind = {
       description: 'Such as x-dead-letter-exchange; a policy can be changed later',
     },
   }),
-  findFieldConflict(item, isExported) {
+  findFieldConflict(item) {
     const {type, durable, auto_delete, arguments: args} = withoutUndefinedQueueType(item)
-    const {'x-queue-type': declaredType = type, ...otherArgs} = toMap(args)
+    const {'x-queue-type': declaredType = type} = toMap(args)
     if (type !== undefined && type !== declaredType) return `type is ${type}, but x-queue-type is ${declaredType}`
-    if (isExported) return undefined
-    const unsupportedArgs = Object.keys(otherArgs).filter((name) =>
-      unsupportedArguments[String(declaredType)]?.includes(name),
-    )
-    if (unsupportedArgs.length > 0) return `a ${declaredType} queue cannot have ${unsupportedArgs.join(', ')}`
     if (declaredType !== 'quorum' && declaredType !== 'stream') return undefined
     if (durable === false) return `a ${declaredType} queue is always durable`
     return auto_delete === true ? `a ${declaredType} queue cannot be auto-delete` : undefined
   },
+  listArgumentProblems: listQueueProblems,
   normalize({vhost, name, durable = true, auto_delete = false, exclusive, ...fields}) {
     const {type, arguments: args} = withoutUndefinedQueueType(fields)
     const {'x-queue-type': declaredType, ...otherArgs} = toMap(args)
@@ -94,13 +91,13 @@ export const queue: FindableKind = {
     'x-internal-purpose' in toMap(args) ||
     String(name).startsWith('amq.') ||
     isPluginQueue(String(name)),
-  findBlocker({type, arguments: args}, live, version) {
+  findBlocker(item, live, version) {
     if (live?.auto_delete === true)
       return 'an auto-delete queue is deleted with its last consumer and cannot be replaced: let its clients declare it again'
     if (live?.type === 'quorum' && toMap(live.arguments)['x-single-active-consumer'] === true)
       return 'a quorum queue with a single active consumer rejects basic.get, so it cannot be proven empty and replaced: use a policy instead'
-    const unsupportedArgs = listRejectedArguments(String(type), toMap(args), version)
-    return unsupportedArgs.length > 0 ? `RabbitMQ ${version} rejects ${unsupportedArgs.join(', ')}` : undefined
+    if (Buffer.byteLength(String(item.name)) > 255) return 'the name of a queue has at most 255 bytes'
+    return describeMistakenType(item.type) ?? describeRejectedArguments(item, version)
   },
   isImportable: true,
   create(client, item) {

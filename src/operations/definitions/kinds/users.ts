@@ -5,10 +5,12 @@ import {UserNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {findUserNameError} from '../../../client/http/fixed_routes.js'
 import {HttpError, ignoreError} from '../../../lib/errors.js'
-import {isSameJson, type Json, type JsonObject, omitUndefined} from '../../../lib/json.js'
+import {isSameJson, type Json, type JsonObject, omitFields, omitUndefined} from '../../../lib/json.js'
 import {toClause} from '../../../lib/text.js'
+import {supports} from '../../../model/capabilities.js'
 import {hashAlgorithms, matchesStoredHash} from '../../../model/password_hashes.js'
 import {itemSchema, type Kind} from './kind.js'
+import {describeUnknownLimit} from './known_settings.js'
 import {toMap} from './values.js'
 
 /** The fields of a user that a file omits, such as the password, are left unchanged. */
@@ -49,6 +51,8 @@ export const user: Kind = {
       limits: limits === undefined ? undefined : toMap(limits),
     }),
   align({password, ...desired}, live) {
+    // Without a password, the algorithm means nothing.
+    if (desired.password_hash === '' && live.password_hash === '') return omitFields(desired, ['hashing_algorithm'])
     if (password === undefined) return desired
     return matchesStoredHash(String(password), live) ? desired : {...desired, password}
   },
@@ -65,15 +69,22 @@ export const user: Kind = {
     ])
     return liveUser && user.normalize({...liveUser, limits: userLimits ?? {}})
   },
-  findBlocker({name}) {
+  findBlocker(item, live, version) {
+    const {name, password, password_hash: hash} = item
     const error = findUserNameError(String(name))
-    return error && toClause(error.message)
+    if (error) return toClause(error.message)
+    if (!live && password === undefined && hash === undefined)
+      return "a new user needs a password. Add password: '${env:NAME}' to the file or an --override file, or password_hash: '' for a user without one"
+    const changesLogin = live && (hasNewPassword(item, live) || differs(item, live, 'tags'))
+    const protection = changesLogin ? describeProtection(live, version) : undefined
+    return protection ?? describeUnknownLimit(item.limits, ['max-connections', 'max-channels'])
   },
-  isExemptFromPrune: ({tags}) => Array.isArray(tags) && tags.includes('protected'),
+  findRemovalBlocker: describeProtection,
+  isExemptFromPrune: isProtected,
   async create(client, item) {
     const name = String(item.name)
     const tags = (item.tags ?? []) as string[]
-    const put = () => users.put(client, name, toPasswordFields({password_hash: '', ...item}), tags.join(','))
+    const put = () => users.put(client, name, toPasswordFields(item), tags.join(','))
     // The broker rejects a user that another request is creating at the same moment. A second PUT updates it.
     await put().catch((error) =>
       HttpError.is(error, 400) && error.brokerCause === 'userExists' ? put() : Promise.reject(error),
@@ -87,24 +98,36 @@ export const user: Kind = {
 const toPasswordFields = ({password, password_hash, hashing_algorithm}: JsonObject) =>
   (password === undefined ? omitUndefined({password_hash, hashing_algorithm}) : {password}) as users.Password
 
+function isProtected({tags}: JsonObject): boolean {
+  return Array.isArray(tags) && tags.includes('protected')
+}
+
+function describeProtection(live: JsonObject, version: string): string | undefined {
+  if (!isProtected(live) || !supports(version, 'protectedUsers')) return undefined
+  return 'the API cannot change or delete a user with the tag protected: use rabbitmqctl on a node'
+}
+
+const differs = (item: JsonObject, live: JsonObject, field: string) =>
+  item[field] !== undefined && !isSameJson(item[field], live[field])
+
+const hasNewPassword = (item: JsonObject, live: JsonObject) =>
+  item.password === undefined
+    ? differs(item, live, 'password_hash') || differs(item, live, 'hashing_algorithm')
+    : !matchesStoredHash(String(item.password), live)
+
 /** Limits are written first, because a new password or new tags may lock the caller out. */
 async function update(client: HttpClient, item: JsonObject, live: JsonObject): Promise<void> {
   const name = String(item.name)
-  const differs = (field: string) => item[field] !== undefined && !isSameJson(item[field], live[field])
-  const hasNewPassword =
-    item.password === undefined
-      ? differs('password_hash') || differs('hashing_algorithm')
-      : !matchesStoredHash(String(item.password), live)
+  const [isNewPassword, areNewTags] = [hasNewPassword(item, live), differs(item, live, 'tags')]
   const tags = item.tags as string[]
-  if (differs('limits')) await putLimits(client, name, toMap(item.limits), toMap(live.limits))
-  if (hasNewPassword && differs('tags')) await users.put(client, name, toPasswordFields(item), tags.join(','))
-  else if (hasNewPassword) await users.setPassword(client, name, toPasswordFields(item))
-  else if (differs('tags')) await users.setTags(client, name, tags)
+  if (differs(item, live, 'limits')) await putLimits(client, name, toMap(item.limits), toMap(live.limits))
+  if (isNewPassword && areNewTags) await users.put(client, name, toPasswordFields(item), tags.join(','))
+  else if (isNewPassword) await users.setPassword(client, name, toPasswordFields(item))
+  else if (areNewTags) await users.setTags(client, name, tags)
 }
 
 async function putLimits(client: HttpClient, name: string, desired: JsonObject, live: JsonObject): Promise<void> {
-  const differs = (limit: string) => !isSameJson(desired[limit], live[limit])
   for (const limit of Object.keys(live)) if (!(limit in desired)) await limits.clearForUser(client, name, limit)
-  const changedLimits = Object.entries(desired).filter(([limit]) => differs(limit))
+  const changedLimits = Object.entries(desired).filter(([limit]) => differs(desired, live, limit))
   if (changedLimits.length > 0) await limits.setForUser(client, name, Object.fromEntries<Json>(changedLimits))
 }

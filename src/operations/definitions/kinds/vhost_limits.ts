@@ -1,6 +1,7 @@
 import * as limits from '../../../client/api/limits.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import type {Kind} from './kind.js'
+import {describeUnknownLimit} from './known_settings.js'
 import {parameterSchema} from './parameters.js'
 import {toMap} from './values.js'
 
@@ -20,6 +21,7 @@ export const vhostLimits: Kind = {
   toDefinition: ({vhost = '', limits = {}}) => ({vhost, component: 'vhost-limits', name: 'limits', value: limits}),
   list: async (client, vhosts) => (await limits.listForVhosts(client, vhosts)).filter(hasLimits),
   listAll: async (client) => (await limits.listForVhosts(client)).filter(hasLimits),
+  findBlocker: (item) => describeUnknownLimit(item.limits, ['max-connections', 'max-queues']),
   create: (client, {vhost, limits: desired}) => limits.setForVhost(client, String(vhost), toMap(desired)),
   update: (client, {vhost, limits: desired}) => limits.setForVhost(client, String(vhost), toMap(desired)),
   remove: (client, {vhost}) => limits.clearForVhost(client, String(vhost)),

@@ -5,6 +5,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {isSameJson, type Json, type JsonObject, omitUndefined} from '../../../lib/json.js'
 import {listVhostFeatures} from '../../../model/required_features.js'
 import {itemSchema, type Kind} from './kind.js'
+import {describeMistakenType} from './known_settings.js'
 
 const vhostFields = ['name', 'description', 'tags', 'default_queue_type', 'metadata', 'protected_from_deletion']
 
@@ -51,6 +52,12 @@ export const vhost: Kind = {
   align: ({default_queue_type: type, ...desired}, live) =>
     type === undefined || matchesDefaultType(type, live) ? desired : {...desired, default_queue_type: type},
   isExemptFromPrune: ({name, protected_from_deletion}) => name === '/' || protected_from_deletion === true,
+  findBlocker: ({default_queue_type: type}, live) =>
+    type === live?.default_queue_type ? undefined : describeMistakenType(type),
+  findRemovalBlocker: ({protected_from_deletion: isProtected}) =>
+    isProtected
+      ? 'the virtual host is protected from deletion: first use disable_vhost_deletion_protection'
+      : undefined,
   listFeatures: (item, live) =>
     live ? listVhostFeatures(pickChangedFields(item, live), 'update') : listVhostFeatures(item, 'create'),
   async create(client, item, keepsGrant) {

@@ -1,6 +1,6 @@
 import {isSameJson, type JsonObject} from '../../../lib/json.js'
 import {type Category, categories, isInVhost, itemKeyOf, type Kind, nameOf} from '../kinds/kind.js'
-import type {DocumentPath} from '../kinds/values.js'
+import {type DocumentPath, toMap} from '../kinds/values.js'
 import {ItemFilter} from '../plan/item_filter.js'
 import {listOverreaches, vhostOf} from './confinement.js'
 import type {DesiredItem, DesiredState} from './desired_state.js'
@@ -71,7 +71,7 @@ export class DesiredStateBuilder {
   }
 
   async #noteIgnoredFields(document: ResolvedDocument): Promise<void> {
-    for (const path of findIgnoredFields(document.definitions, document.isExport)) {
+    for (const path of findIgnoredFields(document)) {
       const hint = path[0] === 'vhosts' && path[2] === 'limits' ? ': use a vhost-limits parameter' : ''
       await this.#noteIgnored(document, path, hint)
     }
@@ -122,6 +122,7 @@ export class DesiredStateBuilder {
     const problem = findItemProblem(desiredItem, presence)
     if (problem) return this.#log.addItemProblem(desiredItem, problem)
 
+    if (presence === 'present') await this.#checkArguments(desiredItem)
     this.#addItemScope(desiredItem, presence, settings)
     await this.#checkOwnership(desiredItem, settings)
     if (isReserved(desiredItem, presence) || kind.isBuiltIn?.(desiredItem.item)) return this.#addBuiltIn(desiredItem)
@@ -130,6 +131,18 @@ export class DesiredStateBuilder {
     if (isOverriding) this.#recordOverride(desiredItem, listChangedFields(desiredItem.item, existingItem.item))
     else if (existingItem) await this.#checkDuplicate(desiredItem, existingItem)
     this.#store(key, desiredItem, presence)
+  }
+
+  async #checkArguments(desiredItem: DesiredItem): Promise<void> {
+    const {kind, item, isExported, allowsInvalidArguments} = desiredItem
+    for (const {name, message, canBeHeld} of kind.listArgumentProblems?.(item) ?? []) {
+      // An unresolved reference has been reported.
+      if (!isExported && String(toMap(item.arguments)[name]).includes('${')) continue
+      const located = {...desiredItem, where: () => desiredItem.where(['arguments', name])}
+      const text = `${describeItem(desiredItem)}: ${message}`
+      if (canBeHeld && allowsInvalidArguments) await this.#log.addItemNote(located, text)
+      else await this.#log.addItemProblem(located, text)
+    }
   }
 
   #addItemScope({kind, item}: DesiredItem, presence: Entry['presence'], settings: DocumentSettings): void {
@@ -181,8 +194,7 @@ export class DesiredStateBuilder {
   async #checkConfinement(): Promise<void> {
     const {onlyVhost, isValidationOnly = false, filter = new ItemFilter()} = this.#options
     if (onlyVhost === undefined) return
-    const mayBeUnresolved = ({kind, item}: DesiredItem) => isValidationOnly || !filter.matches(kind, item)
-    for (const {desiredItem, problem} of listOverreaches(this.#desired, onlyVhost, mayBeUnresolved))
+    for (const {desiredItem, problem} of listOverreaches(this.#desired, onlyVhost, filter.matches, isValidationOnly))
       await this.#log.addItemProblem(desiredItem, problem)
   }
 

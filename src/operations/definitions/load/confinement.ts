@@ -1,5 +1,5 @@
 import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
-import {describeForeignUri} from '../../state/link_uris.js'
+import {describeForeignUri, describeStaleUri} from '../../state/link_uris.js'
 import {isInVhost, type Kind} from '../kinds/kind.js'
 import type {DesiredItem, DesiredState} from './desired_state.js'
 import {describeItem, quote} from './naming.js'
@@ -10,20 +10,23 @@ export const vhostOf = (kind: Kind, item: JsonObject) =>
 
 /**
  * Lists the objects that `--vhost` forbids: those that do not belong to `vhost`, and shovels and federation upstreams
- * with an invalid URI or a local URI of another virtual host.
+ * with an invalid URI or a local URI of another virtual host, or that are copies and still use the original.
  *
- * @param mayBeUnresolved selects the objects that will not be applied, whose URIs may have unresolved references
+ * @param isSelected whether `--only` selects an object. The URIs of the others may have unresolved references.
  */
 export function listOverreaches(
   {present, absent}: DesiredState,
   vhost: string,
-  mayBeUnresolved: (desiredItem: DesiredItem) => boolean,
+  isSelected: (kind: Kind, item: JsonObject) => boolean,
+  isValidationOnly: boolean,
 ): {desiredItem: DesiredItem; problem: string}[] {
   const describeOverreach = (desiredItem: DesiredItem) => {
     const {kind, item} = desiredItem
     if (vhostOf(kind, item) !== vhost) return `it does not belong to vhost ${quote(vhost)}`
-    const isUnresolved = mayBeUnresolved(desiredItem) && toCanonicalJson(item).includes('${')
-    return isUnresolved ? undefined : describeForeignUri(item, vhost)
+    const mayBeUnresolved = isValidationOnly || !isSelected(kind, item)
+    if (mayBeUnresolved && toCanonicalJson(item).includes('${')) return undefined
+    const stale = isSelected(kind, item) ? describeStaleUri(item, vhost, desiredItem.originalVhost) : undefined
+    return stale ?? describeForeignUri(item, vhost)
   }
   return [...present.values(), ...absent.values()].flatMap((desiredItem) => {
     const reason = describeOverreach(desiredItem)

@@ -1,5 +1,6 @@
-import type {JsonObject} from '../../../lib/json.js'
+import type {Json, JsonObject} from '../../../lib/json.js'
 import type {Category, DefinitionItem} from '../kinds/kind.js'
+import type {DocumentPath} from '../kinds/values.js'
 import type {Override} from './overrides.js'
 
 /** An object that is listed in a definitions file. */
@@ -10,8 +11,12 @@ export interface DesiredItem extends DefinitionItem {
   isExported: boolean
   /** Whether the object comes from an export and has the argument value `"undefined"`, which may stand for null. */
   isAmbiguous?: boolean
-  /** Resolves the source location, such as `orders.yaml:12`. */
-  where: () => Promise<string>
+  /** The virtual host for which the object's file was written, if it names one. `--vhost` may put the object into another. */
+  originalVhost?: Json | undefined
+  /** Whether the object comes from an export or a dump, whose broker may have accepted invalid arguments. */
+  allowsInvalidArguments?: boolean | undefined
+  /** Resolves the source location of the object or of one of its fields, such as `orders.yaml:12`. */
+  where: (field?: DocumentPath) => Promise<string>
   file: string
   /** The object as the file defines it, before normalisation. Override files are merged into it. */
   raw: JsonObject

@@ -25,12 +25,14 @@ export interface Entry {
 /** Lists the objects in one top-level list of a document, such as `queues`, followed by those under `rmqctl.absent`. */
 export function listEntries(document: ResolvedDocument, category: Category, settings: DocumentSettings): Entry[] {
   const {definitions, references, isExport} = document
+  const allowsInvalidArguments = isExport || getOwnSettings(definitions).allow_invalid_arguments
+  const origin = {isExported: isExport, allowsInvalidArguments, originalVhost: settings.originalVhost}
   const referencesByItem = groupBy(references, ({path}) => path.slice(0, 2).join('\0'))
   const present = ((definitions[category] ?? []) as JsonObject[]).map((item, index): Entry => {
     const path = [category, index]
     const {fields, patch} = readItem(document, path, category, settings)
     const isSecret = createSecretPredicate(category, item, referencesByItem.get(path.join('\0')))
-    return {presence: 'present', desiredItem: {...fields, isExported: isExport, isSecret}, patch}
+    return {presence: 'present', desiredItem: {...fields, ...origin, isSecret}, patch}
   })
   const absent = (getOwnSettings(definitions).absent?.[category] ?? []).map((_, index): Entry => {
     const {fields, patch} = readItem(document, ['rmqctl', 'absent', category, index], category, settings)
@@ -55,7 +57,7 @@ function readItem(document: ResolvedDocument, path: DocumentPath, category: Cate
     redactedItem: kind.normalize(withoutRemovals(redactedRaw)),
     raw,
     redactedRaw,
-    where: () => formatLocation(document, path),
+    where: (field: DocumentPath = []) => formatLocation(document, [...path, ...field]),
     file,
     layer,
     isAmbiguous: 'rabbit_version' in document.value && findAmbiguousEntry(written.arguments) !== undefined,
@@ -79,6 +81,8 @@ export function applyOverride(baseItem: DesiredItem, desiredItem: DesiredItem, p
     redactedItem: desiredItem.kind.normalize(redactedRaw),
     item: desiredItem.kind.normalize(raw),
     isExported: desiredItem.isExported || baseItem.isExported,
+    allowsInvalidArguments: desiredItem.allowsInvalidArguments || baseItem.allowsInvalidArguments,
+    originalVhost: baseItem.originalVhost,
     isSecret: (field) => desiredItem.isSecret(field) || baseItem.isSecret(field),
   }
 }
@@ -94,7 +98,7 @@ export const isReserved = ({kind, item}: DesiredItem, presence: Entry['presence'
 export function findItemProblem(desiredItem: DesiredItem, presence: Entry['presence']): string | undefined {
   const {kind, raw, isExported} = desiredItem
   const missingField = presence === 'present' ? describeMissingField(desiredItem) : undefined
-  const problem = missingField ?? kind.findFieldConflict?.(raw, isExported)
+  const problem = missingField ?? kind.findFieldConflict?.(raw)
   if (problem) return `${describeItem(desiredItem)}: ${problem}`
   // An export that was taken during a run of rmqctl contains its objects.
   if (isReserved(desiredItem, presence) && !isExported)
@@ -111,8 +115,8 @@ function describeMissingField({kind, item, raw, layer}: DesiredItem): string | u
 
 /** Lists the warnings about a valid object of a definitions file, such as likely typos, as clauses that name the object. */
 export function listItemNotes(desiredItem: DesiredItem): string[] {
-  const {kind, item, redactedItem = item, isExported, isAmbiguous} = desiredItem
-  const notes = isExported ? [] : findTypos(kind, redactedItem)
+  const {kind, item, redactedItem = item, isAmbiguous} = desiredItem
+  const notes = findTypos(kind, redactedItem)
   if (isAmbiguous) notes.push('undefined in an export may stand for null, but can only be created as text')
   return notes.map((note) => `${describeItem(desiredItem)}: ${note}`)
 }

@@ -1,4 +1,4 @@
-import type {JsonObject} from '../../../lib/json.js'
+import type {Json, JsonObject} from '../../../lib/json.js'
 import {createMatcher, findCatchAllProblem, MatchBudget} from '../../../lib/patterns.js'
 import {type Category, categories} from '../kinds/kind.js'
 import type {NamePredicate} from './desired_state.js'
@@ -13,6 +13,7 @@ interface FileSettings {
   cluster?: string
   vhost?: string | undefined
   covers_vhosts?: boolean
+  allow_invalid_arguments?: boolean
   owns?: {name: string} | undefined
   absent?: Partial<Record<Category, JsonObject[]>>
 }
@@ -21,6 +22,8 @@ interface FileSettings {
 export interface DocumentSettings {
   /** The virtual host that `--vhost` or the file names, if any. */
   namedVhost: string | undefined
+  /** The virtual host that the file names, even if `--vhost` overrides it. */
+  originalVhost: Json | undefined
   /** The virtual host for objects that do not specify one. */
   vhost: string
   /** The default virtual host for display: the `${env:…}` reference instead of its value, if that is secret. */
@@ -71,7 +74,15 @@ export class SettingsReader {
 
     const ownsPattern = settings.owns?.name
     const owns = ownsPattern === undefined ? undefined : await this.#compileOwns(document, ownsPattern)
-    return {namedVhost, vhost, redactedVhost: this.#redactedVhosts.get(vhost) ?? vhost, ownsPattern, owns}
+    const originalVhost = settings.vhost ?? definitions.original_vhost_name
+    return {
+      namedVhost,
+      originalVhost,
+      vhost,
+      redactedVhost: this.#redactedVhosts.get(vhost) ?? vhost,
+      ownsPattern,
+      owns,
+    }
   }
 
   #inherit({file, definitions, layer}: ResolvedDocument): FileSettings {

@@ -4,10 +4,11 @@ import {isObject, isSameJson, type Json, type JsonObject} from '../../../lib/jso
 import {kindOf} from '../kinds/index.js'
 import {type Category, categories, itemKeyOf, type Kind, toDefinition} from '../kinds/kind.js'
 import {type DocumentPath, isEmptyValue, toMap} from '../kinds/values.js'
+import type {ResolvedDocument} from './resolver.js'
 import {provenanceFields} from './schema.js'
 
 /** Finds the fields of a valid document that `apply` ignores, each only for the first object of a list. */
-export function findIgnoredFields(document: JsonObject, isExport: boolean): DocumentPath[] {
+export function findIgnoredFields({definitions: document, isExport, unknownFields}: ResolvedDocument): DocumentPath[] {
   const knownFields = ['rmqctl', ...categories, ...(isExport ? provenanceFields : [])]
   const paths: DocumentPath[] = Object.entries(document).flatMap(([name, value]) =>
     knownFields.includes(name) || isEmptyValue(value) ? [] : [[name]],
@@ -19,7 +20,7 @@ export function findIgnoredFields(document: JsonObject, isExport: boolean): Docu
     ...findIgnoredInAbsentList(toMap(absent), category),
   ])
   const withoutIndexes = (path: DocumentPath) => path.filter((segment) => typeof segment === 'string').join()
-  return groupValues([...paths, ...itemPaths], withoutIndexes).map(([first]) => first)
+  return groupValues([...unknownFields, ...paths, ...itemPaths], withoutIndexes).map(([first]) => first)
 }
 
 function findIgnoredInList(document: JsonObject, category: Category): DocumentPath[] {

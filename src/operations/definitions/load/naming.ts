@@ -1,11 +1,10 @@
 import {isObject, type JsonObject} from '../../../lib/json.js'
-import {findClosestMatch} from '../../../lib/suggestion.js'
 import {kindOf} from '../kinds/index.js'
 import {type Category, type DefinitionItem, isInVhost} from '../kinds/kind.js'
 import type {DocumentPath} from '../kinds/values.js'
 import type {DefinitionsDocument} from './documents.js'
-import {listFieldsAt} from './schema.js'
 import {valueAt} from './secrets.js'
+import {findIntendedField} from './unknown_fields.js'
 
 /** Formats the location of a value, such as `orders.yaml:12`, or only the file name if the line is unknown. */
 export async function formatLocation({file, lineOf}: DefinitionsDocument, path: DocumentPath): Promise<string> {
@@ -27,9 +26,8 @@ export const describeItemWithVhost = ({kind, item}: DefinitionItem) =>
 /** Describes the field at a path, such as `queue "orders": durable`, with a hint if it is misspelt. */
 export function describeField(definitions: JsonObject, path: DocumentPath): string {
   const lastSegment = path.at(-1)
-  const suggestedField =
-    typeof lastSegment === 'string' ? findClosestMatch(lastSegment, listFieldsAt(path.slice(0, -1))) : undefined
-  const hint = suggestedField && suggestedField !== lastSegment ? ` (did you mean ${suggestedField}?)` : ''
+  const suggestedField = typeof lastSegment === 'string' && findIntendedField(path.slice(0, -1), lastSegment)
+  const hint = suggestedField ? ` (did you mean ${suggestedField}?)` : ''
   const [category, index] = path
   if (typeof index !== 'number') return `${path.join('.')}${hint}`
   const item = valueAt(definitions, [category as Category, index])

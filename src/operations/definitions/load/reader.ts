@@ -1,3 +1,4 @@
+import {ProblemList} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {renameOnlyVhost} from '../../state/vhost_export.js'
 import {Access, type AccessOptions} from './access.js'
@@ -16,11 +17,13 @@ import {DocumentResolver} from './resolver.js'
  */
 export async function loadDesiredState(paths: readonly string[], options: LoadOptions): Promise<DesiredState> {
   const access = new Access([...paths, ...(options.overrides ?? [])], options.access)
-  const documents = await readDocuments(options.context.io, paths, access)
+  const log = new LoadLog()
+  const documents = await readDocuments(options.context.io, paths, access, log.notes)
+  if (documents.length === 0) throw new ProblemList([`${paths.join(', ')}: there are no definitions, only comments.`])
   const [only] = documents.length === 1 ? documents : []
   const renamed = only?.value.rabbit_version && options.vhost && renameOnlyVhost(only.value, options.vhost)
   if (renamed) only.value = {...renamed, vhosts: [{name: String(options.vhost)}]}
-  return buildDesiredState(documents, {...options, onlyVhost: options.vhost}, access)
+  return buildDesiredState(documents, {...options, onlyVhost: options.vhost}, access, log)
 }
 
 /**
@@ -46,9 +49,9 @@ async function buildDesiredState(
   documents: DefinitionsDocument[],
   options: Omit<LoadOptions, 'access'>,
   access: Access,
+  log = new LoadLog(),
 ) {
   const {overrides = []} = options
-  const log = new LoadLog()
   const resolver = new DocumentResolver(options, access, [...documents.map(({file}) => file), ...overrides], log)
   const builder = new DesiredStateBuilder(options, log)
   const addLayer = async (layer: number, sources: readonly DefinitionsDocument[]) => {
@@ -59,6 +62,6 @@ async function buildDesiredState(
   }
   await addLayer(0, documents)
   for (const [index, path] of overrides.entries())
-    await addLayer(index + 1, await readDocuments(options.context.io, [path], access))
+    await addLayer(index + 1, await readDocuments(options.context.io, [path], access, log.notes))
   return builder.build()
 }

@@ -20,6 +20,7 @@ import {
   restoreReferences,
   selectSecretReferences,
 } from './secrets.js'
+import {findIntendedPlace, omitUnknownFields} from './unknown_fields.js'
 
 /** A valid document with resolved references. The inherited `value` still has the unresolved ones. */
 export interface ResolvedDocument extends DefinitionsDocument {
@@ -28,6 +29,8 @@ export interface ResolvedDocument extends DefinitionsDocument {
   /** The contents of the document for display, with `${env:…}` and `${file:…}` in place of secrets. */
   redacted: JsonObject
   references: readonly ResolvedReference[]
+  /** The unknown fields that have been removed from the document, other than comments. */
+  unknownFields: readonly DocumentPath[]
   /** The RabbitMQ version that exported the document; `undefined` if it is not an export. */
   exportVersion: string | undefined
   isExport: boolean
@@ -56,7 +59,9 @@ export class DocumentResolver {
   }
 
   /** Resolves the references in one document, validates it and logs its problems. Returns `undefined` if it is unusable. */
-  async resolve(source: DefinitionsDocument, layer: number): Promise<ResolvedDocument | undefined> {
+  async resolve(written: DefinitionsDocument, layer: number): Promise<ResolvedDocument | undefined> {
+    const {value: known, ignored: unknownFields} = omitUnknownFields(written.value)
+    const source = {...written, value: known}
     const version = source.value.rabbitmq_version ?? source.value.rabbit_version
     const isExport = version !== undefined
     const {value, replaced, unresolved} = isExport
@@ -69,6 +74,7 @@ export class DocumentResolver {
       definitions,
       redacted: restoreReferences(definitions, source.value, secretReferences),
       references: replaced,
+      unknownFields,
       exportVersion: isExport ? String(version) : undefined,
       isExport,
       layer,
@@ -118,26 +124,31 @@ export class DocumentResolver {
     }
   }
 
-  /** Exports are not interpolated, so the literal text of a reference in a secret field would become the password. */
+  /**
+   * Exports are not interpolated, so the literal text of a reference in a secret field would become the password. No broker
+   * exports the `password` of a user, but a parameter may hold `${NAME}`, which only a plan refuses.
+   */
   async #rejectReferences(document: DefinitionsDocument): Promise<void> {
     for (const {path, text} of findSecrets(document.value))
-      if (/\$\{(?:env|file):/.test(text))
+      if (path[0] === 'users' ? text.includes('${') : /\$\{(?:env|file):/.test(text))
         await this.#log.addProblem(
           document,
           path,
-          `${describeField(document.value, path)} has a reference, but references are not interpolated in exports. Delete rabbit_version and rabbitmq_version from the file to use references`,
+          `${describeField(document.value, path)} has a reference, but references are not interpolated in exports. Delete rabbit_version and rabbitmq_version from the file, and write \${env:NAME} or \${file:PATH}`,
         )
   }
 
   /** Returns whether a document matches the schema, apart from its unresolved references, and logs the violations. */
   async #checkSchema(document: ResolvedDocument, unresolved: Unresolved): Promise<boolean> {
-    const {definitions, redacted, isExport, layer} = document
+    const {definitions, redacted, layer} = document
     const isUnresolved = (path: DocumentPath) =>
       unresolved.some((reference) => reference.path.join('\0') === path.join('\0'))
-    const tolerance = isExport ? 'unknown' : layer > 0 ? 'incomplete' : undefined
-    const violations = findSchemaViolations(definitions, tolerance).filter(({path}) => !isUnresolved(path))
-    for (const {path, message} of violations)
-      await this.#log.addProblem(document, path, `${describeField(redacted, path)} ${message}`)
+    const violations = findSchemaViolations(definitions, layer > 0).filter(({path}) => !isUnresolved(path))
+    for (const {path, keyword, message} of violations) {
+      const place = keyword === 'false' && findIntendedPlace(path.slice(0, -1), String(path.at(-1)))
+      const problem = place ? `must be nested under ${place}` : message
+      await this.#log.addProblem(document, path, `${describeField(redacted, path)} ${problem}`)
+    }
     return violations.length === 0
   }
 }

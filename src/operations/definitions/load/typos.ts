@@ -1,31 +1,49 @@
-import leven from 'leven'
-
-import {isObject, type JsonObject} from '../../../lib/json.js'
+import type {Json, JsonObject} from '../../../lib/json.js'
 import {findMistakenTags} from '../../../model/user_tags.js'
 import type {Kind} from '../kinds/kind.js'
-import {exchangeTypes, policySettings, queueArguments, queueTypes} from '../kinds/known_settings.js'
+import {
+  exchangeTypes,
+  findIntendedName,
+  policySettings,
+  queueArguments,
+  queueTypes,
+  settingsByComponent,
+} from '../kinds/known_settings.js'
+import {toMap} from '../kinds/values.js'
+
+const [argumentNames, policyKeys] = [Object.keys(queueArguments), Object.keys(policySettings)]
 
 /**
- * Finds values that closely resemble ones that RabbitMQ knows, such as `max-lenght`, and returns a clause for each.
- * Plugins add their own values, so these are warnings, not errors.
+ * Finds values that closely resemble ones that RabbitMQ knows, such as `max-lenght`, and unknown keys where the broker rejects
+ * them, and returns a clause for each. Plugins add their own values, so these are warnings, not errors.
  */
 export function findTypos({name}: Pick<Kind, 'name'>, item: JsonObject): string[] {
-  const findNearMatches = (values: readonly unknown[], knownValues: readonly string[]) =>
-    values.flatMap((value) => {
-      const isSimilar = (candidate: string) => leven(candidate, String(value)) <= 2
-      const suggestion = knownValues.includes(String(value)) ? undefined : knownValues.find(isSimilar)
-      return suggestion ? [`${value} looks like ${suggestion}`] : []
-    })
-  const keys = (value: unknown) => (isObject(value) ? Object.keys(value) : [])
+  const keysOf = (value: Json | undefined) => Object.keys(toMap(value))
   if (name === 'queue')
     return [
-      ...findNearMatches([item.type ?? 'classic'], queueTypes),
-      ...findNearMatches(keys(item.arguments), keys(queueArguments)),
+      ...findNearMatches([String(item.type ?? 'classic')], queueTypes),
+      ...findNearMatches(keysOf(item.arguments), argumentNames),
     ]
-  if (name === 'exchange') return findNearMatches([item.type], exchangeTypes)
+  if (name === 'exchange') return findNearMatches([String(item.type)], exchangeTypes)
   if (name === 'user')
     return findMistakenTags((item.tags as string[] | undefined) ?? []).map(
       ({tag, intended}) => `${tag} looks like ${intended}`,
     )
-  return name.endsWith('policy') ? findNearMatches(keys(item.definition), keys(policySettings)) : []
+  if (name.endsWith('policy')) return findUnknownKeys(keysOf(item.definition), policyKeys)
+  const linkSchema = settingsByComponent.get(String(item.component))
+  return linkSchema ? findUnknownKeys(keysOf(item.value), Object.keys(linkSchema.properties)) : []
 }
+
+const findNearMatches = (names: readonly string[], knownNames: readonly string[]): string[] =>
+  names.flatMap((name) => {
+    const intended = findIntendedName(name, knownNames)
+    return intended ? `${name} looks like ${intended}` : []
+  })
+
+const findUnknownKeys = (keys: readonly string[], knownKeys: readonly string[]): string[] =>
+  keys
+    .filter((key) => !knownKeys.includes(key))
+    .map(
+      (key) =>
+        findNearMatches([key], knownKeys)[0] ?? `${key} is unknown: the broker rejects it, unless a plugin adds it`,
+    )

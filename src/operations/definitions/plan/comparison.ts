@@ -25,6 +25,7 @@ import {exchange, kinds, parameter, permission, queue, vhost as vhostKind} from 
 import {type DefinitionItem, itemKeyOf} from '../kinds/kind.js'
 import type {DesiredState} from '../load/desired_state.js'
 import {quote} from '../load/naming.js'
+import {withSupportBlockers} from './broker_support.js'
 import {listDependencies, listRestrictedExchanges} from './dependencies.js'
 import {type AnalysisOptions, analyseChanges} from './effects.js'
 import {ItemFilter} from './item_filter.js'
@@ -103,7 +104,10 @@ export async function compareWithBroker(
   const listedItems = selectListedItems(desired, filter)
   const analysis = await analyseChanges(
     client,
-    draft.changes.filter((change) => !isExcluded(change)),
+    await withSupportBlockers(
+      client,
+      draft.changes.filter((change) => !isExcluded(change)),
+    ),
     options,
   )
   const amqp10 = await analyseAmqp10Clients(client, analysis.changes)
@@ -125,7 +129,14 @@ export async function compareWithBroker(
   const argumentNotes = (await versions.list(client)).flatMap((version) => describeIgnoredArguments(plan, version))
   const unusableQueues = await findUnusableQueues(client, draft.unchangedQuorumQueues)
   const notes = [
-    ...new Set([...desired.notes, ...argumentNotes, ...(analysis.notes ?? []), ...shovels.notes, ...journalNotes]),
+    ...new Set([
+      ...desired.notes,
+      ...draft.danglingNotes,
+      ...argumentNotes,
+      ...(analysis.notes ?? []),
+      ...shovels.notes,
+      ...journalNotes,
+    ]),
     ...unusableQueues.map(({description}) => description),
   ]
   return {cluster, plan, secrets: desired.secrets, notes, replan, excludedChanges: draft.changes.filter(isExcluded)}

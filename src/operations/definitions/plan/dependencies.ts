@@ -75,6 +75,15 @@ export async function createMissingDependencyError(
   return new ProblemList(lines.map((line) => `${line}.`))
 }
 
+/** Returns up to 20 warnings about the bindings of an export that lack an end, which may be misspelt. */
+export const describeIgnoredBindings = (
+  pairs: readonly {each: DesiredItem; missing: DefinitionItem}[],
+): Promise<string[]> =>
+  formatMissingDependencies(
+    pairs.filter(({missing}) => !missing.kind.isBuiltIn?.(missing.item)),
+    () => ', which is neither in the files nor on the broker',
+  )
+
 /**
  * Returns up to 20 warnings about objects in `desired.scopes` that the files refer to but do not define, such as a
  * misspelt dead-letter exchange, which would silently drop dead letters.

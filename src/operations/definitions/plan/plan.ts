@@ -19,10 +19,18 @@ import {
   nameOf,
   toDefinition,
 } from '../kinds/kind.js'
+import {isInternalShovel} from '../kinds/parameters.js'
 import {type Difference, listDifferences} from '../kinds/values.js'
 import type {DesiredItem, DesiredState} from '../load/desired_state.js'
 import type {Override} from '../load/overrides.js'
-import {createMissingDependencyError, findMissingDependency, listDependencies, listNeeded} from './dependencies.js'
+import {findSecrets} from '../load/secrets.js'
+import {
+  createMissingDependencyError,
+  describeIgnoredBindings,
+  findMissingDependency,
+  listDependencies,
+  listNeeded,
+} from './dependencies.js'
 import type {LiveState} from './live_state.js'
 
 export type ChangeAction = 'create' | 'update' | 'replace' | 'delete'
@@ -177,12 +185,14 @@ export type Plan = Readonly<{
   unmanaged: Count
   /** Whether adding `--prune` might delete objects that exist only on the broker. False if `--prune` was given. */
   isPrunable: boolean
-  /** The unlisted virtual hosts and users that pruning keeps, because they are protected from deletion. */
+  /** The unlisted virtual hosts, users and shovels that pruning keeps, because they are protected from deletion. */
   protectedItems: DefinitionItem[]
   /** The number of objects in the files that are ignored, because RabbitMQ or rmqctl manages them. */
   builtIn: number
   /** The number of bindings in an exported definitions file that are ignored, because their queue or exchange does not exist. */
   dangling: number
+  /** Names those bindings, unless their queue had a name from the broker. */
+  danglingNotes: string[]
   overrides: Override[]
 }>
 
@@ -233,7 +243,8 @@ export async function createPlan(desired: DesiredState, live: LiveState, options
     const liveItem = live.find(kind, item)
     return liveItem ? [{kind, item: liveItem}] : []
   })
-  const allChanges = [...changes, ...omitCascadingDeletions([...absentLiveItems, ...prunedItems]).map(toDeletion)]
+  const deletedItems = omitCascadingDeletions([...absentLiveItems, ...prunedItems])
+  const allChanges = [...changes, ...deletedItems.map((each) => toDeletion(each, options.versions))]
   return {
     recoveries: [],
     internalQueues: live.internalQueues,
@@ -250,39 +261,45 @@ export async function createPlan(desired: DesiredState, live: LiveState, options
     protectedItems: unmanaged.filter((entry) => isProtectedFromPrune(entry, options)),
     builtIn: desired.builtIn.filter(isSelected).length,
     dangling: danglingItems.length,
+    danglingNotes: await describeIgnoredBindings(danglingItems),
     overrides: desired.overrides.filter(({target}) => options.isSelected(target.kind, target.item)),
   }
 }
 
-const toDeletion = ({kind, item}: DefinitionItem): Change => ({
+const toDeletion = ({kind, item}: DefinitionItem, versions: readonly string[]): Change => ({
   action: 'delete',
   kind,
   item,
   live: item,
   differences: [],
   isSecret: () => false,
+  blocker: versions.map((version) => kind.findRemovalBlocker?.(item, version)).find(Boolean),
   effects: {},
 })
 
-function planChange(
-  {kind, item, redactedItem, isSecret}: DesiredItem,
-  state: LiveState,
-  versions: readonly string[],
-): Change | undefined {
+function planChange(entry: DesiredItem, state: LiveState, versions: readonly string[]): Change | undefined {
+  const {kind, item, redactedItem, isSecret} = entry
   const live = state.find(kind, item)
+  const differences = live ? listDifferences(kind.align?.(item, live) ?? item, live) : listInitialFields(kind, item)
+  if (live && differences.length === 0) return undefined
   const features = kind.listFeatures?.(item, live) ?? listItemFeatures(kind.category, toDefinition(kind, item))
   const blocker = [
     // A rollback would have to declare the live object again.
     describeUnwritable(item.arguments) ?? describeUnwritable(live?.arguments),
     ...features.map((feature) => describeMissing(versions, feature)),
     ...versions.map((version) => kind.findBlocker?.(item, live, version)),
+    describePlaceholder(entry),
   ].find((reason) => reason !== undefined)
-  const commonFields = {kind, item, redactedItem, isSecret, blocker, effects: {}}
-  if (!live) return {...commonFields, action: 'create', differences: listInitialFields(kind, item)}
-  const differences = listDifferences(kind.align?.(item, live) ?? item, live)
-  if (differences.length === 0) return undefined
-  if (kind.update) return {...commonFields, action: 'update', live, differences}
-  return {...commonFields, action: 'replace', live, differences}
+  const commonFields = {kind, item, redactedItem, isSecret, differences, blocker, effects: {}}
+  return live
+    ? {...commonFields, action: kind.update ? 'update' : 'replace', live}
+    : {...commonFields, action: 'create'}
+}
+
+function describePlaceholder({kind, item, isExported}: DesiredItem): string | undefined {
+  if (!isExported || !findSecrets({[kind.category]: [item]}).some(({text}) => /\$\{\w+(:-.*)?\}/.test(text)))
+    return undefined
+  return 'a password has a placeholder, and exports are not interpolated. Delete rabbit_version and rabbitmq_version from the file, and write ${env:NAME}'
 }
 
 function listInitialFields(kind: Kind, item: JsonObject): Difference[] {
@@ -314,7 +331,7 @@ const isPruneRequested = (kind: Kind, {prune, pruneUsers, pruneVhosts}: PlanOpti
   (kind === user ? pruneUsers : kind === vhost ? pruneVhosts : prune) === true
 
 const isProtectedFromPrune = ({kind, item}: DefinitionItem, options: PlanOptions): boolean =>
-  (kind === user || kind === vhost) &&
+  (kind === user || kind === vhost || isInternalShovel(item)) &&
   isPruneRequested(kind, options) &&
   kind.isExemptFromPrune?.(item) === true &&
   item.name !== '/'

@@ -62,7 +62,7 @@ export async function planPolicyUpdate(
 function assertValid({name, fields, set}: PolicyUpdate): void {
   const nullKey = Object.keys(set).find((key) => set[key] === null)
   if (nullKey) throw new ToolError(`${nullKey} cannot be null: remove it with --unset ${nullKey}.`, 'dataError')
-  const [violation] = findSchemaViolations({policies: [{name, ...fields, definition: set}]}, 'incomplete')
+  const [violation] = findSchemaViolations({policies: [{name, ...fields, definition: set}]}, true)
   if (violation) throw new ToolError(`${violation.path.at(-1)} ${violation.message}.`, 'dataError')
 }
 

@@ -103,8 +103,11 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
   const createdCounts = [...countBy(creations, ({item}) => String(item.vhost))]
   const newQueues = new Map(createdCounts.filter(([vhost]) => !newVhosts.includes(vhost)))
   const blockedUsers = [...new Set(replacements.flatMap((change) => change.effects.blockedUsers ?? []))]
+  const isFederation = (name: unknown) => String(name).startsWith('federation-upstream')
   const hasUpstream = changes.some(
-    ({action, item}) => action === 'create' && String(item.component).startsWith('federation-upstream'),
+    ({action, item, live}) =>
+      action !== 'delete' &&
+      ((!live && isFederation(item.component)) || Object.keys(item.definition ?? {}).some(isFederation)),
   )
   const hasShovel = changes.some(
     ({kind, action, item}) => kind === parameter && action !== 'delete' && item.component === 'shovel',
@@ -135,7 +138,7 @@ function listRequirements({changes, recoveries}: Plan, username: string): Requir
       additionalQueues: newQueues,
       raisedLimits: collectRaisedLimits(changes),
     },
-    hasUpstream && {purpose: 'create federation upstreams', plugins: ['rabbitmq_federation']},
+    hasUpstream && {purpose: 'create federation upstreams and policies', plugins: ['rabbitmq_federation']},
     hasShovel && {purpose: 'create shovels', plugins: ['rabbitmq_shovel']},
     {
       purpose: 'delete queues, exchanges and bindings',

@@ -5,6 +5,7 @@ import {fromJson} from '../../../output/columns.js'
 import {escapeMarkdown, formatCodeBlock} from '../../../output/formatters/markdown.js'
 import {foldFor, type Output} from '../../../output/io.js'
 import {escapeLineForTerminal} from '../../../output/terminal.js'
+import type {DefinitionItem} from '../kinds/kind.js'
 import {mapScalars} from '../kinds/values.js'
 import type {Outcome} from '../plan/outcomes.js'
 import {type Change, listNeeds, type Recovery} from '../plan/plan.js'
@@ -42,6 +43,7 @@ export function renderPlan(stdout: Output, planReport: report.PlanReport, isQuie
     rows: [
       ...plan.recoveries.map((recovery) => toRecoveryRow(recovery, outcomes && 'done')),
       ...plan.changes.map((change) => toRow(change, outcomes?.get(change))),
+      ...plan.protectedItems.map(toProtectedRow),
       ...redactRisks(plan).map(toRiskRow),
       ...failures.map((error) => toCells({action: 'apply', kind: 'plan', result: 'would fail', error})),
     ],
@@ -79,6 +81,9 @@ const toRecoveryRow = ({run, needs}: Recovery, result: string | undefined): Row 
     needs: needs.join(' '),
     result,
   })
+
+const toProtectedRow = ({kind, item}: DefinitionItem): Row =>
+  toCells({...(item as {vhost?: string; name: string}), action: 'keep', kind: kind.name, result: 'protected'})
 
 const toRiskRow = (risk: Risk): Row =>
   toCells({...risk, action: 'risk', needs: 'allow-data-loss', error: describeSharedCause(risk)})

@@ -224,6 +224,9 @@ export function toPlanJson({cluster, plan, failure, outcomes}: PlanReport): Json
       ...pickIdentityFields(target),
       fields,
     })),
+    ...(plan.protectedItems.length > 0 && {
+      protected: plan.protectedItems.map((each) => ({kind: each.kind.name, ...pickIdentityFields(each)})),
+    }),
     ...(plan.recoveries.length > 0 && {recoveries: plan.recoveries.map((each) => toRecoveryJson(each, outcomes))}),
     changes: plan.changes.map((change) => ({...toChangeJson(change), ...outcomes?.get(change)})),
     losses: redactRisks(plan).map(toRiskJson),

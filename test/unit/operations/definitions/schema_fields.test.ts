@@ -27,6 +27,7 @@ interface Variation {
 const samples: Record<string, Json[]> = {
   string: ['a', 'b'],
   integer: [20, 21],
+  number: [20, 21],
   boolean: [true, false],
   'rabbitmq-age': ['1D', '2D'],
   'rabbitmq-password-hash': ['a'.repeat(48), 'b'.repeat(48)],
@@ -91,10 +92,14 @@ async function listRequests(kind: (typeof kinds)[number], item: JsonObject): Pro
 }
 
 /** Describes what `apply` does with a document. Its settings need a list and a virtual host to act on. */
-async function evaluate(definitions: JsonObject) {
+async function evaluate({queues = [{name: 'ab'}], ...definitions}: JsonObject) {
+  const withDeadLetterExchange = ({arguments: args, ...queue}: JsonObject) => ({
+    ...queue,
+    ...(args && {arguments: {'x-dead-letter-exchange': 'a', ...(args as JsonObject)}}),
+  })
   const {present, absent, scopes, cluster, version, notes} = await load({
     vhosts: [{name: 'v'}],
-    queues: [{name: 'ab'}],
+    queues: (queues as JsonObject[]).map(withDeadLetterExchange),
     ...definitions,
   })
   const requests = await Promise.all([...present.values()].map(({kind, item}) => listRequests(kind, item)))
@@ -112,7 +117,8 @@ describe('the fields of the definitions schema', () => {
       const hasWarning = path.split('.').some((field) => ignoredFields?.includes(field))
       if (hasWarning === (first?.effect !== second?.effect)) violations.push(path)
     }
-    expect(violations).toEqual([])
+    // This setting only decides whether a file is valid.
+    expect(violations).toEqual(['.rmqctl.allow_invalid_arguments'])
     expect(variations.length).toBeGreaterThan(250)
   })
 
@@ -122,7 +128,7 @@ describe('the fields of the definitions schema', () => {
     ['description has no effect', {vhosts: [{name: 'a', description: 'x', metadata: {description: 'y'}}]}],
     ['value.vhost has no effect', {parameters: [policy]}],
     ['policies has no effect', {policies: []}],
-    ['queus (did you mean queues?) has no effect', {rabbit_version: '4.2.5', queus: [{name: 'a'}]}],
+    ['owner has no effect', {rabbit_version: '4.2.5', owner: 'a'}],
     ['limits has no effect', {rabbit_version: '4.2.5', vhosts: [{name: 'a', limits: {'max-queues': 1}}]}],
     ['"cluster_name" has no effect', {global_parameters: [{name: 'cluster_name', value: 'a'}]}],
   ])('warn that %s', async (note, definitions) => {

@@ -1,0 +1,145 @@
+import * as yaml from 'yaml'
+import {type Json, parseNumber} from '../../../lib/json.js'
+import {type DocumentPath, mapScalars} from '../kinds/values.js'
+
+export interface YamlDocument {
+  value: Json
+  lineOf: (path: DocumentPath) => Promise<number | undefined>
+}
+
+/** @param position the line and column, such as `12:5` */
+type ErrorFactory = (message: string, position?: string) => Error
+type Fail = (message: string, offset?: number) => never
+
+/** By how much the size of a YAML file with expanded aliases (`resolveAliases`) may exceed twice its text length. */
+const maxAliasExpansion = 2_000_000
+
+/**
+ * Parses the documents of a YAML text, without those that have only comments.
+ *
+ * @throws the result of `createError`. Its message quotes nothing from the text, which may contain secrets.
+ */
+export function parseYaml(text: string, createError: ErrorFactory): YamlDocument[] {
+  const lineCounter = new yaml.LineCounter()
+  const documents = yaml.parseAllDocuments(text, {
+    version: '1.2',
+    merge: true,
+    intAsBigInt: true,
+    prettyErrors: false,
+    // Types such as `!!binary` have no counterpart in JSON.
+    resolveKnownTags: false,
+    lineCounter,
+    customTags: (tags) => [floatTag, ...tags],
+  })
+  const fail: Fail = (message, offset) => {
+    const position = offset === undefined ? undefined : lineCounter.linePos(offset)
+    throw createError(`${message}.`, position && `${position.line}:${position.col}`)
+  }
+  let remainingSize = 2 * text.length + maxAliasExpansion
+  return documents.flatMap((document) => {
+    const {contents, errors, warnings} = document
+    // The parser drops an unknown tag, which would leave the name in `!ENV NAME` as the value.
+    const problem = errors[0] ?? warnings.find(({code}) => code === 'TAG_RESOLVE_FAILED')
+    if (problem) fail(describeProblem(problem), problem.pos[0])
+    if (contents === null || (yaml.isScalar(contents) && contents.source === '')) return []
+    remainingSize -= resolveAliases(contents, fail).size
+    if (remainingSize < 0) fail('an alias (*name) in the YAML expands too far')
+    const lineOf = async (path: DocumentPath) => {
+      const offset = findOffset(document, path)
+      return offset === undefined ? undefined : lineCounter.linePos(offset).line
+    }
+    return {value: toPlainValue(document, fail), lineOf}
+  })
+}
+
+const floatTag = {
+  tag: 'tag:yaml.org,2002:float',
+  default: true,
+  test: /^[-+]?(?:\d+\.\d*|\.\d+|\d+(?:\.\d*)?[eE][-+]?\d+)$/,
+  resolve: (text: string) => parseNumber(text),
+} as const
+
+const quotingCure = 'If this is text, put it in quotes'
+
+const descriptions: Partial<Record<yaml.ErrorCode, string>> = {
+  DUPLICATE_KEY: 'a key is duplicated',
+  TAG_RESOLVE_FAILED: `a tag (!name) is not supported: for a secret, write \${env:NAME} or \${file:PATH}. ${quotingCure}`,
+  TAB_AS_INDENT: 'a tab cannot indent YAML: use spaces',
+  BAD_DQ_ESCAPE: 'a backslash in double quotes starts an escape: put the text in single quotes',
+  BAD_SCALAR_START: 'text cannot start with this character: put it in quotes',
+  BLOCK_AS_IMPLICIT_KEY: `unexpected colon, or wrong indentation here or on the next line. ${quotingCure}`,
+  MULTILINE_IMPLICIT_KEY: 'a key has no colon and space after it, or the indentation is wrong',
+  UNEXPECTED_TOKEN: `unexpected character or indentation. ${quotingCure}`,
+  BAD_ALIAS: `an alias (*name) or anchor (&name) has no name. ${quotingCure}`,
+  RESOURCE_EXHAUSTION: 'the YAML is nested too deeply',
+}
+
+/** The parser's own message may quote the text, except for these two codes. */
+function describeProblem({code, message}: yaml.YAMLError): string {
+  if (code !== 'BAD_INDENT' && code !== 'MISSING_CHAR')
+    return descriptions[code] ?? `invalid YAML (${code.toLowerCase().replaceAll('_', ' ')})`
+  // `{password: ${env:NAME}}` lacks a comma, as far as the parser can tell.
+  return `invalid YAML: ${message.replace(/^./, (first) => first.toLowerCase())}${/flow/i.test(message) ? `. ${quotingCure}` : ''}`
+}
+
+/** A node, and its size with expanded aliases, in nodes plus characters. */
+interface Expansion {
+  node: unknown
+  size: number
+}
+
+/**
+ * Replaces the aliases below a node with their anchored nodes. The parser would search the document for each one. The size
+ * reveals a small file that would exhaust memory.
+ */
+function resolveAliases(node: unknown, fail: Fail, anchors = new Map<string, Expansion>()): Expansion {
+  if (yaml.isAlias(node))
+    return (
+      anchors.get(node.source) ??
+      fail(`an alias (*name) has no anchor before it in its document. ${quotingCure}`, node.range?.[0])
+    )
+  // An alias inside its own anchor expands for ever.
+  const expansion = {node, size: Number.POSITIVE_INFINITY}
+  if (yaml.isNode(node) && node.anchor) anchors.set(node.anchor, expansion)
+  let size = 1 + (yaml.isScalar(node) ? String(node.value).length : 0)
+  const resolveChild = (child: unknown) => {
+    const resolved = resolveAliases(child, fail, anchors)
+    size += resolved.size
+    return resolved.node
+  }
+  if (yaml.isCollection(node)) node.items = node.items.map(resolveChild)
+  if (yaml.isPair(node)) {
+    node.key = resolveChild(node.key)
+    node.value = resolveChild(node.value)
+    stripFinalNewline(node)
+  }
+  expansion.size = size
+  return expansion
+}
+
+/** A block (`|` or `>`) ends with a newline, as a file does, and that is no part of a credential. */
+function stripFinalNewline({key, value}: yaml.Pair): void {
+  if (!yaml.isScalar(value) || !value.type?.startsWith('BLOCK') || !yaml.isScalar(key)) return
+  if (/^password(_hash)?$|uri$/.test(String(key.value))) value.value = String(value.value).replace(/\n$/, '')
+}
+
+function toPlainValue(document: yaml.Document, fail: Fail): Json {
+  try {
+    // Integers are parsed as bigints to preserve precision.
+    return mapScalars(document.toJS(), (value) =>
+      typeof value === 'bigint' && Number.isSafeInteger(Number(value)) ? Number(value) : value,
+    )
+  } catch {
+    return fail('a merge (<<) needs an alias of a map')
+  }
+}
+
+/** Finds the start of the value at a path, or of its closest parent in the text. */
+function findOffset(document: yaml.Document, path: DocumentPath): number | undefined {
+  if (path.length === 0) return undefined
+  const parent = document.getIn(path.slice(0, -1), true)
+  // The value may start on a later line than its key.
+  const pair = yaml.isMap(parent) && parent.items.find(({key}) => String(key) === path.at(-1))
+  const node = pair ? pair.key : document.getIn(path, true)
+  return (yaml.isNode(node) ? node.range?.[0] : undefined) ?? findOffset(document, path.slice(0, -1))
+}
