@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import {testSelection} from '../helpers/base_commands.js'
 import {FakeBroker} from '../helpers/fake_broker.js'
-import {management} from '../helpers/management.js'
+import {management, notFound} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 describe('delete_exchange', () => {
@@ -27,6 +27,21 @@ describe('delete_exchange', () => {
     },
   })
 })
+
+it.each([
+  [404, 0],
+  [200, 65],
+])(
+  'after a 400 for the deletion and a %i for the exchange, delete_exchange exits with %i',
+  async (status, exitCode) => {
+    management().get('/api/exchanges/%2F/events').reply(200, {name: 'events'})
+    management().delete('/api/exchanges/%2F/events').reply(400, {error: 'bad_request', reason: 'function_clause'})
+    management()
+      .get('/api/exchanges/%2F/events')
+      .reply(status, status === 200 ? {name: 'events'} : notFound)
+    expect(await run('delete_exchange', 'events')).toMatchObject({exitCode})
+  },
+)
 
 describe('delete_exchange --if-unused', () => {
   it.each([['events'], ['--match', '^events', '--yes']])('keeps an exchange with a binding: %s', async (...args) => {

@@ -185,3 +185,24 @@ policies: [{vhost: prune-a, name: small, pattern: '^q$', definition: {max-length
     expect(await send('POST', '/queues/prune-a/q/get', taken)).toHaveLength(3)
   })
 })
+
+it.each([
+  ['apply', '--prune'],
+  ['delete_exchange', '--match', '^link', '--yes'],
+])('%s deletes a chain of bound exchanges', async (command, ...options) => {
+  const names = Array.from({length: 400}, (_, index) => `link${String(index).padStart(3, '0')}`)
+  await send('POST', '/definitions/prune-a', {
+    exchanges: names.map((name) => ({name, type: 'fanout', durable: true, auto_delete: false, arguments: {}})),
+    bindings: names.slice(1).map((destination, index) => ({
+      source: names[index],
+      destination,
+      destination_type: 'exchange',
+      routing_key: '',
+      arguments: {},
+    })),
+  })
+  const files = command === 'apply' ? [filesOf({'a.yaml': 'exchanges: []'})] : []
+  const outcome = await runRmqctl(broker, [command, '-p', 'prune-a', ...options, ...files], asRmqctl)
+  expect(outcome).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/400 (exchanges were )?deleted/)})
+  expect(JSON.stringify(await send('GET', '/exchanges/prune-a'))).not.toContain('link')
+})

@@ -153,7 +153,8 @@ export async function remove(client: HttpClient, vhost: string, name: string, if
     await client.delete(`${path`/exchanges/${vhost}/${name}`}${ifUnused ? '?if-unused=true' : ''}`)
   } catch (error) {
     if (HttpError.is(error, 404)) throw new ExchangeNotFound(name)
-    if (HttpError.is(error, 400)) throw new ToolError(`${error.reason}.`, 'dataError')
-    throw error
+    if (!HttpError.is(error, 400)) throw error
+    // With Mnesia, the request fails after the deletion if an exchange bound to this one goes at the same time (3.13.7).
+    if (await findInKnownVhost(client, vhost, name)) throw new ToolError(`${error.reason}.`, 'dataError')
   }
 }
