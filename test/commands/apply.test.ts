@@ -120,6 +120,17 @@ describe('apply', () => {
     expect(broker.queues.has('a')).toBe(exitCode === 0)
   })
 
+  it.each([[[]], [['--formatter', 'markdown']]])('prints an error of many changes only once: %j', async (options) => {
+    skipRetryDelays()
+    const broker = new FakeBroker()
+    broker.on(/^POST \/definitions/, () => (broker.writes.length > 1 ? [503, {reason: 'going down'}] : undefined))
+    const exchanges = Array.from({length: 900}, (_, index) => ({name: `e${100 + index}`}))
+    const {exitCode, stdout} = await run('apply', ...options, writeDefinitionsFile(JSON.stringify({exchanges})))
+    expect(exitCode).toBe(3)
+    expect(stdout.match(/going down/g)).toHaveLength(1)
+    expect(stdout.match(/failed: same error as exchange e300\n/g)).toHaveLength(699)
+  })
+
   it('exits with 2 if the broker returns 204 but has changed nothing', async () => {
     skipRetryDelays()
     createBrokerWithoutPermissions().on(/^POST \/definitions/, () => [204])

@@ -101,6 +101,14 @@ describe('batch', () => {
     expect(stderr).toMatch(/; done: line 2; failed: line 1\.\n$/)
   })
 
+  it('prints an error that several lines share only once', async () => {
+    const users = ['alice', 'bob', 'alice']
+    for (const user of users) grant(user, 403)
+    const {stderr} = await batch(users.map(grantLine), '--keep-going')
+    expect(stderr.match(/\w+(?= \(403\))/g)).toEqual(['alice', 'bob'])
+    expect(stderr).toContain('\nLine 3 failed with code 77 and the error of line 1: set_permissions alice ')
+  })
+
   it('waits for the virtual host that a line creates, even if options precede its name', async () => {
     management().get('/api/whoami').reply(200, {name: 'guest', tags: []})
     management()

@@ -1,4 +1,4 @@
-import {groupBy} from '../../../lib/collections.js'
+import {getOrCompute, groupBy} from '../../../lib/collections.js'
 import {atom, binaryTerm, type Row} from '../../../lib/erlang/term.js'
 import {exitCodes, ToolError, toExitName} from '../../../lib/errors.js'
 import {posixJoin} from '../../../lib/shell_quote.js'
@@ -19,6 +19,8 @@ export class BatchPrinter {
   #next = 0
   #isDue = false
   #out: Buffer[] = []
+  /** The first line that has failed with each error output. */
+  readonly #firstFailures = new Map<string, number>()
 
   constructor(
     readonly jobs: readonly BatchJob[],
@@ -50,9 +52,12 @@ export class BatchPrinter {
   #print(job: BatchJob): void {
     const {line, capture, exitCode, isChange, outcome} = job
     if (!this.isBrief || !isChange || outcome !== 'done') this.#out.push(capture.bytes)
-    if (capture.stderr) this.#writeError(foldFor(this.io.stderr, capture.stderr))
+    const hasError = outcome === 'failed' && capture.stderr !== ''
+    const first = hasError ? getOrCompute(this.#firstFailures, capture.stderr, () => line) : line
+    if (capture.stderr && first === line) this.#writeError(foldFor(this.io.stderr, capture.stderr))
+    const cause = first === line ? '' : ` and the error of line ${first}`
     if (outcome === 'failed')
-      this.#writeError(`Line ${line} failed with code ${exitCode}: ${posixJoin(job.redactedArgv)}\n`)
+      this.#writeError(`Line ${line} failed with code ${exitCode}${cause}: ${posixJoin(job.redactedArgv)}\n`)
   }
 
   /** Writes to stderr after flushing stdout, in case both streams go to the same terminal. */

@@ -1,5 +1,5 @@
 import {compareBytes} from '../../../lib/byte_order.js'
-import {countBy, groupBy} from '../../../lib/collections.js'
+import {countBy, getOrCompute, groupBy} from '../../../lib/collections.js'
 import {type Json, type JsonObject, omitUndefined} from '../../../lib/json.js'
 import {maxOf} from '../../../lib/numbers.js'
 import {pluralize} from '../../../lib/text.js'
@@ -79,11 +79,19 @@ export function groupPlanEntries({plan: {recoveries, changes}, outcomes}: PlanRe
   const names = [...new Set([...groups.keys(), ...recoveryGroups.keys()])].sort(
     (a, b) => Number(a === 'cluster') - Number(b === 'cluster') || compareBytes(a, b),
   )
+  const firstFailures = new Map<string, Change>()
+  // One cause, such as a broker that has stopped, can fail thousands of changes.
+  const getOutcome = (change: Change): Outcome | undefined => {
+    const outcome = outcomes?.get(change)
+    if (outcome?.error === undefined) return outcome
+    const first = getOrCompute(firstFailures, outcome.error, () => change)
+    return first === change ? outcome : {...outcome, error: `same error as ${first.kind.name} ${formatTitle(first)}`}
+  }
   return names.map((name) => {
     const group = groups.get(name) ?? []
     const entries = [
       ...(recoveryGroups.get(name) ?? []).map(toRecoveryEntry),
-      ...group.map((change) => toChangeEntry(change, outcomes?.get(change))),
+      ...group.map((change) => toChangeEntry(change, getOutcome(change))),
     ]
     return [
       name === 'cluster' ? name : formatVhostHeading(name.slice('vhost '.length), group),
