@@ -25,6 +25,8 @@ export const riskCauses = {
   federation: 'exchange federation links restart or stop, which may delete their buffered messages',
   shovel: 'a shovel stops, which deletes the queue in which it buffers the messages of its source exchange',
   replacement: 'messages may be lost during the replacement',
+  'topic-permissions':
+    'topic permissions are deleted with their exchange, so users are unrestricted if it is declared again',
 } as const
 
 type RiskCause = keyof typeof riskCauses
@@ -54,6 +56,7 @@ export const riskRemedies: Record<RiskCause, string | undefined> = {
   federation: 'check that its buffer queues on the upstreams are empty',
   shovel: 'check the route with describe_exchange',
   replacement: undefined,
+  'topic-permissions': 'keep it, or have an administrator clear its topic permissions and delete it',
 }
 
 export interface RiskObject {

@@ -22,6 +22,7 @@ import {toQueueDefinition} from '../kinds/queues.js'
 import {type Change, isPolicyKind, replacesQueue, vhostNameOf} from '../plan/plan.js'
 import {applyReplacements} from './replacements.js'
 import {ChangeWithheld, checkObjects, checkRisks, type Execution, guardChanges, revalidate} from './revalidate.js'
+import {keepTopicGrants} from './topic_grants.js'
 
 /**
  * An import has a minimum number of objects because even a small one takes seconds on a large broker, and a maximum
@@ -259,17 +260,18 @@ async function applyIndividually(execution: Execution, changes: Change[], getCli
     // The API has no conditional deletion for virtual hosts.
     if (change.kind === vhost) await revalidate(execution, [change], checkRisks)
     if (!outcomes.isPending(change)) return
-    if (!(await tryChange({...execution, client: getClient(change)}, change))) isBrokerUnreachable = true
+    if (!(await tryChange(execution, change, getClient(change)))) isBrokerUnreachable = true
   }
   await consumeConcurrently(changes, applyOne, () => !isBrokerUnreachable && !signal.aborted)
 }
 
 /** Returns false after a transient error, such as a timeout; otherwise true, even if the change failed. */
-async function tryChange(execution: Execution, change: Change): Promise<boolean> {
+async function tryChange(execution: Execution, change: Change, client: HttpClient): Promise<boolean> {
   const {outcomes} = execution
   outcomes.inFlight.add(change)
   try {
-    await applyChange(execution, change).catch(ignoreError(AlreadyApplied))
+    const apply = () => applyChange({...execution, client}, change)
+    await keepTopicGrants(execution.client, change, apply).catch(ignoreError(AlreadyApplied))
     outcomes.complete(change)
     return true
   } catch (error) {

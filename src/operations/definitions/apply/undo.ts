@@ -3,6 +3,7 @@ import * as permissions from '../../../client/api/permissions/index.js'
 import {omitTemporary} from '../../../client/api/permissions/marker.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {ignoreStatus} from '../../../lib/errors.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import {binding, exchange, permission, topicPermission, user, vhost} from '../kinds/index.js'
 import {type Category, categories, type DefinitionItem, itemKeyOf, type Kind, toDefinition} from '../kinds/kind.js'
@@ -39,8 +40,8 @@ async function fetchDependents(client: HttpClient, kind: Kind, live: JsonObject)
   if (kind === vhost) return fetchVhostContents(client, String(live.name))
   if (kind === user) return fetchUserPermissions(client, String(live.name))
   if (kind !== exchange) return []
-  // From RabbitMQ 4.3 on, topic permissions are deleted with their exchange.
-  const topicGrants = await topicPermission.list(client, [String(live.vhost)])
+  // Khepri deletes topic permissions with their exchange. If the user cannot read them, the plan has that risk.
+  const topicGrants = (await topicPermission.list(client, [String(live.vhost)]).catch(ignoreStatus(401, 403))) ?? []
   return topicGrants.filter((item) => item.exchange === live.name).map((item) => ({kind: topicPermission, item}))
 }
 

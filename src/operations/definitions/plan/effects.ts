@@ -56,6 +56,7 @@ import {
 import {predictState} from './prediction.js'
 import {duringReplacement, toRiskObject} from './replacement_risks.js'
 import {findPlanRisks, needsState, observeDeletedQueues} from './risks.js'
+import {analyseTopicGrants} from './topic_grants.js'
 import {withDefaultTypeBlockers} from './untyped_queues.js'
 
 interface Analysis extends Pick<Plan, 'changes' | 'risks'> {
@@ -101,9 +102,11 @@ export async function analyseChanges(
           {...known, state},
         )
       : {changes: group.map((each) => (isPolicyKind(each.kind) ? withEffects(each, {queues: 0}) : each)), risks: []}
-    const described = await withDefaultTypeEffects(client, analysis.changes, known)
+    const grants = state ? await analyseTopicGrants(client, state, analysis.changes, changes) : analysis
+    const described = await withDefaultTypeEffects(client, grants.changes, known)
     const checked = await withDefaultTypeBlockers(client, name, described)
-    return {...analysis, changes: await withOutageBlockers(client, name, checked)}
+    const risks = [...analysis.risks, ...grants.risks]
+    return {...analysis, risks, changes: await withOutageBlockers(client, name, checked)}
   })
   return {
     changes: sortByKindAndName(analyses.flatMap((each) => each.changes)),

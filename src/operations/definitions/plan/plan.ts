@@ -102,6 +102,8 @@ export type Effects = Readonly<{
   expectedSettings?: EffectiveSettings[]
   /** The bindings that are deleted with the object. They are restored if it is replaced. */
   bindings?: JsonObject[]
+  /** The exchanges that may go with a deleted object, and whose topic permissions are then set again. */
+  restrictedExchanges?: string[]
 }>
 
 /** Returns a copy of a change with the given side effects merged into its `effects`. */

@@ -60,6 +60,7 @@ function describeEffects(change: Change): string[] {
   if (grantee !== undefined) effects.push(`grants ${grantee} all permissions`)
   if (bindings.length > 0)
     effects.push(`${pluralize(bindings.length, 'binding')} ${action === 'replace' ? 'restored' : 'deleted with it'}`)
+  if (change.effects.restrictedExchanges) effects.push('keeps the topic permissions')
   if (blockedUsers.length > 0)
     effects.push(`temporarily blocks clients of ${blockedUsers.join(', ')} from connecting to any vhost`)
   for (const {name} of shovels) effects.push(`temporarily deletes shovel ${name}`)

@@ -60,11 +60,14 @@ export function listPlanSections(plan: Plan): PlanSection[] {
   const losses = redactRisks(plan).map((risk) => ({
     cause: describeSharedCause(risk),
     line: [label(risk.kind, risk), describeCounts(risk)].filter(Boolean).join(': '),
+    widensAccess: risk.cause === 'topic-permissions',
   }))
+  const byAccess = groupBy(losses, ({widensAccess}) => widensAccess)
   return [
     toSection('Changes in behaviour', false, listBehaviour('notice')),
     toSection('Risk of breaking clients', true, listBehaviour('clients')),
-    toSection('Risk of message loss', true, losses),
+    toSection('Risk of wider access', true, byAccess.get(true) ?? []),
+    toSection('Risk of message loss', true, byAccess.get(false) ?? []),
   ].filter(({causes}) => causes.length > 0)
 }
 
