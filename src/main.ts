@@ -120,7 +120,8 @@ async function emulateRabbitmqadmin(
 ): Promise<number> {
   const {runRabbitmqadmin} = await import('./cli/rabbitmqadmin/index.js')
   const event = {id: 'rabbitmqadmin', argv: [...argv], Command: undefined}
-  return withHooks(config ?? (await loadBuildConfig()), event, () => runRabbitmqadmin(context, argv))
+  const loaded = config ?? (await loadBuildConfig())
+  return withHooks(loaded, event, () => runRabbitmqadmin(context, argv, loaded))
 }
 
 /** Prevents a loop: if --via has started this process through a symlink, this runs the real tool and returns true. */

@@ -1,3 +1,4 @@
+import type {Config} from '@oclif/core/config'
 import {isDryRunSet} from '../../config/layers.js'
 import {exitCodes, ToolError} from '../../lib/errors.js'
 import {redactSecrets} from '../../lib/redact.js'
@@ -15,12 +16,17 @@ import {AdminSession} from './session.js'
 const version = '4.0.5'
 
 /** Runs a command line of rabbitmqadmin v1, and returns the exit code. */
-export async function runRabbitmqadmin(context: Context, argv: readonly string[]): Promise<number> {
+export async function runRabbitmqadmin(context: Context, argv: readonly string[], config: Config): Promise<number> {
   try {
     await run(context, argv)
     return exitCodes.success
   } catch (error) {
-    return reportFailure(context.io, error)
+    const exitCode = reportFailure(context.io, error)
+    if (!(error instanceof AdminUsageError)) return exitCode
+    const {describeVersion2} = await import('./version_2.js')
+    const note = describeVersion2(removeScriptName(argv), config)
+    if (note) context.io.errorVerbatim(note)
+    return exitCode
   }
 }
 
