@@ -88,7 +88,7 @@ export const toExactPattern = (name: string) => `${toPrefixPattern(name)}$`
 export const toPrefixPattern = (prefix: string) => `^${prefix.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&')}`
 
 /** RabbitMQ rejects a longer pattern from 4.2.8 and 4.3.2 on. */
-const maxPatternBytes = 1024
+export const maxPatternBytes = 1024
 
 /** Joins the patterns of `items` with `|`, into as many patterns as the broker's size limit requires. */
 export function joinPatterns<T>(items: readonly T[], toPattern: (item: T) => string) {

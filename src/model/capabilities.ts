@@ -367,6 +367,8 @@ const capabilities = {
   streamFilterSize: {since: '3.13', source: 'rabbit_amqqueue.erl'},
   /** Quorum queues can delay redeliveries, and time out disconnected consumers. */
   quorumRedeliverySettings: {since: '4.3', source: 'rabbit_quorum_queue.erl'},
+  /** Policies can have the `delayed-retry-*` keys. 4.3.0 has only the queue arguments. */
+  delayedRetryPolicies: {since: '4.3.1', source: 'release notes of 4.3.1'},
   /** The consumer timeout also applies to classic queues. */
   classicConsumerTimeout: {before: '4.3', source: 'release notes of 4.3.0'},
   /** `GET /api/connections` lists connections even if statistics are disabled. */
@@ -385,6 +387,10 @@ const capabilities = {
   raftQueueTypes: {since: '4.3', source: 'seen on 4.3.6'},
   /** A topic permission can be set only for an exchange that exists. */
   topicPermissionsNeedExchange: {since: '4.3.2', source: 'rabbit_auth_backend_internal.erl'},
+  /** The pattern of a policy, a permission or a topic permission can have at most 1,024 bytes. */
+  patternLengthLimit: {since: ['4.2.8', '4.3.2'], source: 'rabbit_re.erl'},
+  /** The weight in a binding key of a consistent hash exchange can be at most 10,000. */
+  hashWeightLimit: {since: '4.2.6', source: 'release notes of 4.2.6'},
   /** A binding key of a topic exchange can have at most two `#` wildcards. */
   topicWildcardLimit: {since: '4.3.5', source: 'release notes of 4.3.5'},
   /** A shovel with `src-delete-after` and a reconnect delay restarts only after a failure, not when it has finished. */

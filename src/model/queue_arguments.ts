@@ -1,4 +1,4 @@
-import type {JsonObject} from '../lib/json.js'
+import {type JsonObject, toCanonicalJson} from '../lib/json.js'
 import {type Capability, supports} from './capabilities.js'
 
 /** The classic queue arguments that quorum queues reject (3.10.8 to 4.3.6). */
@@ -39,7 +39,11 @@ const rejectedSince43: Readonly<Record<string, readonly string[]>> = {
 export function listRejectedArguments(type: string, args: JsonObject, version: string): string[] {
   if (!supports(version, 'strictQueueArguments')) return []
   const isClassicQueueV1 = (name: string) => name === 'x-queue-version' && Number(args[name]) === 1
-  return Object.keys(args).filter((name) => rejectedSince43[type]?.includes(name) || isClassicQueueV1(name))
+  const isInvalidTimeout = (name: string) =>
+    /^x-consumer-(disconnected-)?timeout$/.test(name) && !/^\d+$/.test(toCanonicalJson(args[name] ?? null))
+  return Object.keys(args).filter(
+    (name) => rejectedSince43[type]?.includes(name) || isClassicQueueV1(name) || isInvalidTimeout(name),
+  )
 }
 
 const capabilitiesBySetting: readonly [RegExp, Capability][] = [
@@ -47,6 +51,7 @@ const capabilitiesBySetting: readonly [RegExp, Capability][] = [
   [/^target-group-size$/, 'targetGroupSize'],
   [/^(x-)?stream-filter-size-bytes$/, 'streamFilterSize'],
   [/^(x-)?(delayed-retry-(type|min|max)|consumer-disconnected-timeout)$/, 'quorumRedeliverySettings'],
+  [/^delayed-retry-(type|min|max)$/, 'delayedRetryPolicies'],
 ]
 
 /** Whether a setting is newer than `version`, which ignores it as a queue argument, and rejects it in a policy. */

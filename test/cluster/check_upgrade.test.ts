@@ -83,7 +83,7 @@ const declare = (queue: string, body: object) =>
 
 describe.skipIf(isNewest)('check_upgrade on an older version', () => {
   it('finds no blocker or breaking change on a new broker', async () => {
-    for (const to of [[], ['4.2'], ['4.3']])
+    for (const to of [[], ['4.2.8'], ['4.3']])
       expect(await checkUpgrade(...to)).toMatchObject({exitCode: 0, stderr: '', serious: []})
   })
 

@@ -48,7 +48,7 @@ describe('check_upgrade', () => {
     const {exitCode, stdout, stderr} = await run('check_upgrade', '4.3', '--file', file)
     expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: '3 problems must be fixed before the upgrade.\n'})
     const [heading, blank, ...lines] = stdout.split('\n')
-    expect([heading, blank]).toEqual([`${file} · RabbitMQ 3.10.8 → 4.3 · via 3.11, 3.12, 3.13 and 4.2`, ''])
+    expect([heading, blank]).toEqual([`${file} · RabbitMQ 3.10.8 → 4.3 · via 3.11, 3.12, 3.13, 4.2.8 and 4.2`, ''])
     expect(lines[0]).toMatch(/^blocker +queue "tmp" is neither durable nor exclusive, /)
     expect(stdout).toMatch(/^breaking {2}queue "q1" is mirrored.*\n {12}rmqctl convert_queues -p \/ --dry-run\n/m)
     expect(stdout).toMatch(/^unknown {3}feature flags, .* also check the running cluster$/m)
@@ -76,7 +76,7 @@ describe('check_upgrade', () => {
       cluster: file,
       from: '3.10.8',
       to: '4.3',
-      path: ['3.11', '3.12', '3.13', '4.2', '4.3'],
+      path: ['3.11', '3.12', '3.13', '4.2.8', '4.2', '4.3'],
     })
     expect(findings[0]).toEqual({
       category: 'blocker',
@@ -101,7 +101,7 @@ describe('check_upgrade', () => {
       return [exitCode, lines[0], lines.at(-2)]
     }
     const fullPathHint = 'To check the full upgrade path: rmqctl check_upgrade 4.3 --file FILE'
-    expect(await advice('3.13.7')).toEqual([0, 'FILE · RabbitMQ 3.13.7 → 4.2', fullPathHint])
+    expect(await advice('3.13.7')).toEqual([0, 'FILE · RabbitMQ 3.13.7 → 4.2.8', fullPathHint])
     expect(await advice('4.2.1')).toEqual([
       69,
       'FILE · RabbitMQ 4.2.1 → 4.3',

@@ -297,6 +297,15 @@ it.each([
   expect(stderr.includes('x-delayed-retry-min has no effect')).toBe(isIgnored)
 })
 
+it.each([
+  ['4.3.0', true],
+  ['4.3.1', false],
+])('diff knows whether RabbitMQ %s rejects the policy keys of delayed retry', async (version, isRejected) => {
+  new FakeBroker(version)
+  const file = writeDefinitionsFile('policies: [{name: a, pattern: a, definition: {delayed-retry-min: 5}}]')
+  expect((await run('diff', file)).stdout.includes('rejects delayed-retry-min')).toBe(isRejected)
+})
+
 it.each(['diff', 'apply'])('%s refuses --vhost for a file that covers other virtual hosts', async (command) => {
   new FakeBroker()
   const file = writeDefinitionsFile('{rmqctl: {covers_vhosts: true}, vhosts: [{name: /}, {name: other}], policies: []}')

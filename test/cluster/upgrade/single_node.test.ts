@@ -113,7 +113,7 @@ describe('check_upgrade for a single node', {timeout: 300_000}, () => {
     }
 
     it('names the settings that it sees, without their values, and the others as unknown', async () => {
-      const {stdout} = await upgrade.predict('4.2')
+      const {stdout} = await upgrade.predict('4.2.8')
       const keys = upgrade
         .predicted('rejected-settings')
         .map(({message}) => /setting (.*), with which/.exec(message)?.[1])
@@ -167,7 +167,7 @@ describe('check_upgrade for a single node', {timeout: 300_000}, () => {
       await eventually(async () =>
         expect((await upgrade.find('undefined-queue-type'))[1]?.clients).toMatchObject([{name: 'worker'}]),
       )
-      expect(await upgrade.predict('4.2')).toMatchObject({exitCode: 69})
+      expect(await upgrade.predict('4.2.8')).toMatchObject({exitCode: 69})
       expect(listNames(upgrade.predicted('undefined-default-queue-type')).sort()).toEqual([
         'broken',
         'empty',

@@ -25,7 +25,7 @@ describe('a rolling upgrade from 3.13.7 to 4.2.5', {timeout: 900_000}, () => {
   afterEach(() => fixture.control.reset())
   afterAll(() => fixture?.close())
 
-  const upgrade = () => fixture.runJson(['--upgrade-to', '4.2'], {exec: fixture.control.upgradeTemplate('4.2.5')})
+  const upgrade = () => fixture.runJson(['--upgrade-to', '4.2.5'], {exec: fixture.control.upgradeTemplate('4.2.5')})
 
   async function listPendingFlags(node: Broker): Promise<string[]> {
     const flags: {name: string; state: string}[] = await sendRequest(node, 'GET', '/feature-flags')
@@ -33,7 +33,7 @@ describe('a rolling upgrade from 3.13.7 to 4.2.5', {timeout: 900_000}, () => {
   }
 
   async function checkUpgrade() {
-    const {exitCode, stdout} = await runRmqctl(mq1, ['check_upgrade', '4.2', '--formatter', 'json'], asRmqctl)
+    const {exitCode, stdout} = await runRmqctl(mq1, ['check_upgrade', '4.2.5', '--formatter', 'json'], asRmqctl)
     const findings: {category: string; objects: object[]; command: string}[] = JSON.parse(stdout).findings
     return {exitCode, blockers: findings.filter(({category}) => category === 'blocker')}
   }
@@ -47,7 +47,7 @@ describe('a rolling upgrade from 3.13.7 to 4.2.5', {timeout: 900_000}, () => {
       {kind: 'policy', vhost: 'orders', name: 'ha'},
       {kind: 'operator policy', vhost: '/', name: 'ha'},
     ])
-    await fixture.expectRefusal(/ha-mode/, ['--upgrade-to', '4.2'])
+    await fixture.expectRefusal(/ha-mode/, ['--upgrade-to', '4.2.5'])
 
     const args = blockers[0]?.command.split(' ').slice(1) ?? []
     expect(await runRmqctl(mq1, args, asRmqctl)).toMatchObject({exitCode: 0})
@@ -101,7 +101,7 @@ describe('a rolling upgrade from 3.13.7 to 4.2.5', {timeout: 900_000}, () => {
   })
 
   it('upgrades the last node, and only prints the command for the feature flags', async () => {
-    const {exitCode, stdout, stderr} = await fixture.run(['--upgrade-to', '4.2'], {
+    const {exitCode, stdout, stderr} = await fixture.run(['--upgrade-to', '4.2.5'], {
       exec: fixture.control.upgradeTemplate('4.2.5'),
     })
     expect(exitCode, stderr).toBe(0)

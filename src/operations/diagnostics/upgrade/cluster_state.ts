@@ -17,7 +17,7 @@ import {supports} from '../../../model/capabilities.js'
 import {filterByVhost, findIfVisible, listIfVisible, mapSnapshots, type Snapshot} from '../../snapshot/snapshot.js'
 import {ClusterView} from '../cluster_view.js'
 import type {Finding} from '../finding.js'
-import {hasTooManyWildcards} from './bindings.js'
+import {hasExcessiveWeight, hasTooManyWildcards, isHashExchange} from './bindings.js'
 import type {UpgradeContext} from './rule.js'
 import {gainsCapability} from './rule.js'
 
@@ -56,11 +56,15 @@ export async function checkPreUpgradeState(
   const settings = environmentText === undefined ? undefined : {node, environment: parseTerm(environmentText)}
   if (!session.isAdministrator(currentUser)) hiddenSettings.unshift('virtual hosts that it has no access to')
   const checksKeys = gainsCapability({from, to}, 'topicWildcardLimit')
-  const checksTopics = grants && onlyVhost === undefined && gainsCapability({from, to}, 'topicPermissionsNeedExchange')
+  const checksWeights = gainsCapability({from, to}, 'hashWeightLimit')
+  const limitsTopics =
+    gainsCapability({from, to}, 'topicPermissionsNeedExchange') || gainsCapability({from, to}, 'patternLengthLimit')
+  const checksTopics = grants && onlyVhost === undefined && limitsTopics
   const topicGrants = checksTopics ? await permissions.listTopics(client) : undefined
 
   return mapSnapshots(client, onlyVhost, async (snapshot, vhost) => {
-    const wildcardBindings = checksKeys ? await listWildcardBindings(client, snapshot) : []
+    const exchanges = snapshot.exchanges.filter((each) => checksKeys || (checksWeights && isHashExchange(each)))
+    const suspectBindings = await listSuspectBindings(client, {...snapshot, exchanges})
     const inaccessible = [...hiddenSettings, ...snapshot.hidden]
     const cluster = new ClusterView(snapshot)
     const skippedChecks = [
@@ -83,8 +87,8 @@ export async function checkPreUpgradeState(
       settings,
       permittedFeatures: settings && listPermittedFeatures(settings.environment),
       grants: grants && filterByVhost(grants, vhost),
-      topicGrants,
-      wildcardBindings,
+      topicGrants: topicGrants && filterByVhost(topicGrants, vhost),
+      suspectBindings,
       vhosts: allVhosts.filter(({name}) => (vhost ?? name) === name),
       skippedChecks: skippedChecks.filter((reason) => typeof reason === 'string'),
     })
@@ -99,11 +103,13 @@ function listPermittedFeatures(environment: Term): Set<string> {
   )
 }
 
-/** RabbitMQ 4.3.5 rejects a binding key with more than two `#` wildcards. */
-async function listWildcardBindings(client: HttpClient, {exchanges, hidden}: Snapshot) {
+/** Lists the bindings whose keys a later version may reject, in the virtual hosts of `exchanges`. */
+async function listSuspectBindings(client: HttpClient, {exchanges, hidden}: Snapshot) {
   const listInVhost = async (vhost: string) => {
     const listed = await listIfVisible('bindings', bindings.list(client, vhost, ['source', 'routing_key']), hidden)
-    return listed.filter(hasTooManyWildcards).map((binding) => ({...binding, vhost}))
+    return listed
+      .filter((each) => hasTooManyWildcards(each) || hasExcessiveWeight(each))
+      .map((binding) => ({...binding, vhost}))
   }
   return (await mapConcurrently(new Set(exchanges.map(({vhost}) => vhost)), listInVhost)).flat()
 }

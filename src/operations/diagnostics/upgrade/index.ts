@@ -7,6 +7,7 @@ import * as clients from './clients.js'
 import {checkPreUpgradeState, type PreUpgradeState} from './cluster_state.js'
 import * as mirroring from './mirroring.js'
 import * as nodes from './nodes.js'
+import {longPatternsRule} from './patterns.js'
 import * as permissions from './permissions.js'
 import * as policies from './policies.js'
 import * as queues from './queues.js'
@@ -45,6 +46,7 @@ export const upgradeRules = [
     nodes.delayedMessagesRule,
     queues.rejectedArgumentsRule,
     bindings.topicWildcardsRule,
+    bindings.hashWeightsRule,
   ]),
   ...inCategory('change', [
     unfinishedUpgradeRule,
@@ -58,6 +60,7 @@ export const upgradeRules = [
     queues.outdatedArgumentsRule,
     policies.locatorPoliciesRule,
     permissions.orphanedTopicPermissionsRule,
+    longPatternsRule,
     nodes.twoNodeClusterRule,
     settings.partitionHandlingRule,
     nodes.optionalFeatureFlagsRule,
@@ -93,6 +96,7 @@ export function runUpgradeRules(upgrade: UpgradeContext): Finding[] {
 const applicationRules: readonly UpgradeRule[] = [
   clients.frameMaxRule,
   bindings.topicWildcardsRule,
+  bindings.hashWeightsRule,
   clients.globalPrefetchRule,
   unknown.xDeathRule,
   clients.amqpAddressV1Rule,

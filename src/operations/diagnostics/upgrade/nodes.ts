@@ -4,7 +4,7 @@ import {isAtLeast, seriesOf} from '../../../model/capabilities.js'
 import {type DiagnosticRule, findingsByVhost} from '../finding.js'
 import {listTransientQueues} from './queues.js'
 import {clusterFinding, crossesVersion, type UpgradeContext, type UpgradeRule} from './rule.js'
-import {minErlangVersion, oldestSeries} from './versions.js'
+import {findErlangStopover, minErlangVersion, oldestSeries} from './versions.js'
 
 export const noUpgradePathRule: UpgradeRule = {
   name: 'no-upgrade-path',
@@ -73,15 +73,26 @@ export const optionalFeatureFlagsRule: UpgradeRule = {
 const isErlangTooOld = (erlangVersion: string | undefined, version: string) =>
   erlangVersion !== undefined && !isAtLeast(erlangVersion, minErlangVersion(version))
 
+/** The requirement of a series may hold only for its later releases. */
+const describeRelease = (version: string): string =>
+  minErlangVersion(version) === minErlangVersion(`${version}.0`) || version !== seriesOf(version)
+    ? version
+    : `the latest ${version}`
+
 export const erlangFirstStepRule: UpgradeRule = {
   name: 'erlang-version',
   source: 'https://www.rabbitmq.com/docs/which-erlang',
-  find({erlangVersion, path}) {
-    const [nextVersion] = path ?? []
+  find({erlangVersion, from, to, path = []}) {
+    // The target would otherwise be the next step, so the stopover is easily missed.
+    const stopover = findErlangStopover(from, to) === path[0] && path[0]
+    const nextVersion = stopover ? to : path[0]
     if (nextVersion === undefined || !isErlangTooOld(erlangVersion, nextVersion)) return []
+    const problem = `a node runs on Erlang ${erlangVersion}, and ${describeRelease(nextVersion)} requires at least ${minErlangVersion(nextVersion)}`
+    if (!stopover)
+      return clusterFinding(`${problem}: upgrade Erlang first`, {command: ['diagnostics', 'erlang_version']})
     return clusterFinding(
-      `a node runs on Erlang ${erlangVersion}, and ${nextVersion} requires at least ${minErlangVersion(nextVersion)}: upgrade Erlang first`,
-      {command: ['diagnostics', 'erlang_version']},
+      `${problem}, which ${from} does not support: upgrade to ${stopover} on Erlang ${minErlangVersion(stopover)} first, then Erlang, and then RabbitMQ again`,
+      {command: ['check_upgrade', stopover]},
     )
   },
 }
@@ -96,7 +107,7 @@ export const erlangLaterStepsRule: UpgradeRule = {
         isErlangTooOld(erlangVersion, version) && minErlangVersion(version) !== minErlangVersion(String(path[index])),
     )
     if (versionsNeedingErlang.length === 0) return []
-    const steps = versionsNeedingErlang.map((version) => `${minErlangVersion(version)} for ${seriesOf(version)}`)
+    const steps = versionsNeedingErlang.map((version) => `${minErlangVersion(version)} for ${describeRelease(version)}`)
     return clusterFinding(`Erlang must also be upgraded along the upgrade path: ${steps.join(', ')}`)
   },
 }

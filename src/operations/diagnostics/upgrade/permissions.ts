@@ -11,7 +11,8 @@ import type {Snapshot} from '../../snapshot/snapshot.js'
 import {type FindingSubject, findingsByVhost} from '../finding.js'
 import {formatSubjects} from '../text.js'
 import {isAmqp091Client} from './clients.js'
-import {gainsCapability, toNewestPatch, type UpgradeContext, type UpgradeRule} from './rule.js'
+import {gainsCapability, type UpgradeContext, type UpgradeRule} from './rule.js'
+import {toNewestPatch} from './versions.js'
 
 const allPermissions = ['configure', 'write', 'read'] as const
 

@@ -1,9 +1,10 @@
 import type {FeatureFlag} from '../../../client/api/features.js'
 import type {Grant, TopicGrant} from '../../../client/api/permissions/index.js'
 import type {Term} from '../../../lib/erlang/term.js'
-import {type Capability, isAtLeast, seriesOf, supports} from '../../../model/capabilities.js'
+import {type Capability, isAtLeast, supports} from '../../../model/capabilities.js'
 import type {ClusterView} from '../cluster_view.js'
 import type {DiagnosticRule, RuleFinding} from '../finding.js'
+import {toNewestPatch} from './versions.js'
 
 /** The input of the upgrade rules. Optional fields are `undefined` if the information is not available. */
 export interface UpgradeContext {
@@ -25,10 +26,10 @@ export interface UpgradeContext {
   settings?: {node: string; environment: Term} | undefined
   /** The permissions of all internal users. */
   grants?: readonly Grant[] | undefined
-  /** The topic permissions of all virtual hosts, including those that are not in the snapshot. */
+  /** The topic permissions, including those of virtual hosts whose exchanges the user cannot list. */
   topicGrants?: readonly TopicGrant[] | undefined
-  /** The bindings to check for more than two `#` wildcards, which 4.3.5 rejects. Default: those of the snapshot. */
-  wildcardBindings?: readonly {vhost: string; source: string; routing_key: string}[]
+  /** The bindings whose keys a later version may reject. Default: those of the snapshot. */
+  suspectBindings?: readonly {vhost: string; source: string; routing_key: string}[]
   vhosts?: readonly {name: string; metadata?: unknown}[] | undefined
   /** Sentences that describe what could not be checked. */
   skippedChecks: readonly string[]
@@ -45,9 +46,6 @@ export interface UpgradeRule extends Omit<DiagnosticRule<UpgradeContext>, 'categ
 /** Returns whether an upgrade starts below a version and ends at or above it. */
 export const crossesVersion = ({from, to}: Pick<UpgradeContext, 'from' | 'to'>, version: string): boolean =>
   !isAtLeast(from, version) && isAtLeast(to, version)
-
-/** Converts a series such as `4.2` to a version that stands for its newest patch release. A full version is unchanged. */
-export const toNewestPatch = (version: string): string => (version === seriesOf(version) ? `${version}.999` : version)
 
 /** Whether the target version (for a series, its newest patch) has a capability that the current one lacks. */
 export const gainsCapability = ({from, to}: Pick<UpgradeContext, 'from' | 'to'>, capability: Capability): boolean =>

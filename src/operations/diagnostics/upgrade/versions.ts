@@ -3,8 +3,10 @@ import {isAtLeast, seriesOf, sortVersions} from '../../../model/capabilities.js'
 interface SeriesRequirements {
   /** The minimum version of each series from which a direct in-place upgrade is supported. */
   from: readonly string[]
-  /** The minimum Erlang version. */
+  /** The minimum Erlang version of the first release. */
   erlang: string
+  /** The last release that runs on Erlang 26. Later ones require 27. */
+  lastOnErlang26?: string
 }
 
 /** The oldest release series that has a known upgrade path. */
@@ -20,8 +22,8 @@ const requirementsBySeries: Readonly<Record<string, SeriesRequirements>> = {
   '3.13': {from: ['3.12'], erlang: '26.0'},
   '4.0': {from: ['3.13'], erlang: '26.2'},
   '4.1': {from: ['3.13', '4.0'], erlang: '26.2'},
-  '4.2': {from: ['3.13', '4.0', '4.1'], erlang: '26.2'},
-  '4.3': {from: ['4.2'], erlang: '27.0'},
+  '4.2': {from: ['3.13', '4.0', '4.1'], erlang: '26.2', lastOnErlang26: '4.2.8'},
+  '4.3': {from: ['4.2'], erlang: '26.2', lastOnErlang26: '4.3.2'},
 }
 
 export const knownSeries: readonly string[] = Object.keys(requirementsBySeries)
@@ -30,8 +32,23 @@ export const knownSeries: readonly string[] = Object.keys(requirementsBySeries)
 export const isKnownVersion = (version: string): boolean =>
   /^\d+\.\d+(\.\d+)?$/.test(version) && seriesOf(version) in requirementsBySeries
 
-/** Returns the minimum Erlang version for a RabbitMQ version, which must belong to one of the `knownSeries`. */
-export const minErlangVersion = (version: string): string => String(requirementsBySeries[seriesOf(version)]?.erlang)
+/** Converts a series such as `4.2` to a version that stands for its newest patch release. A full version is unchanged. */
+export const toNewestPatch = (version: string): string => (version === seriesOf(version) ? `${version}.999` : version)
+
+/** Returns the minimum Erlang version for a release of one of the `knownSeries`, or for the newest of such a series. */
+export function minErlangVersion(version: string): string {
+  const {erlang, lastOnErlang26} = requirementsBySeries[seriesOf(version)] ?? {}
+  return lastOnErlang26 && !isAtLeast(lastOnErlang26, toNewestPatch(version)) ? '27.0' : String(erlang)
+}
+
+/**
+ * Returns the release to install before Erlang 27, if `to` requires that and `from` does not support it, as no release
+ * before 4.0.4 does.
+ */
+export const findErlangStopover = (from: string, to: string): string | undefined =>
+  minErlangVersion(to) === '27.0' && !isAtLeast(toNewestPatch(from), '4.0.4')
+    ? requirementsBySeries[seriesOf(to)]?.lastOnErlang26
+    : undefined
 
 /**
  * Finds the shortest upgrade path between two versions.
@@ -44,7 +61,7 @@ export function findUpgradePath(from: string, to: string): string[] | undefined 
   if (seriesOf(from) === seriesOf(to)) return isAtLeast(from, to) ? [] : [to]
   for (const predecessor of requirementsBySeries[seriesOf(to)]?.from ?? []) {
     const path = findUpgradePath(from, seriesOf(from) === seriesOf(predecessor) ? predecessor : seriesOf(predecessor))
-    if (path) return [...path, to]
+    if (path) return [...path, findErlangStopover(path.at(-1) ?? from, to) ?? [], to].flat()
   }
   return undefined
 }

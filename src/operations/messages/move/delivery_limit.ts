@@ -9,6 +9,7 @@ import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {formatList} from '../../../lib/text.js'
 import {toExactPattern} from '../../../model/byte_pattern.js'
+import {supports} from '../../../model/capabilities.js'
 import {type PolicyRules, resolvePossiblePolicies} from '../../../model/effective_policy.js'
 import type {NamedPolicy} from '../../../model/policy.js'
 import type {Queue} from '../../../model/queue.js'
@@ -122,12 +123,13 @@ export function toDeliveryLimitPlan(queue: SourceQueue, rules: PolicyRules): Del
 }
 
 /**
- * Extends `plan` so that its policy also suspends the queue's delayed retry. Sets `retryDelay` instead if an operator policy
- * prevents that, or it is uncertain which policy applies.
+ * Extends `plan` so that its policy also suspends the queue's delayed retry. Sets `retryDelay` instead if the version
+ * or an operator policy prevents that, or it is uncertain which policy applies.
  */
 export function suspendRetryDelay(plan: DeliveryLimitPlan, queue: SourceQueue, rules: PolicyRules): DeliveryLimitPlan {
   const retryDelay = findRetryDelay(listPermanentRetentions(queue, rules))
   if (!retryDelay) return plan
+  if (!supports(rules.version, 'delayedRetryPolicies')) return {...plan, retryDelay}
   const temporaryPolicy = copyPolicy(queue, rules, {'delayed-retry-type': 'disabled'})
   const isSuspended = temporaryPolicy && !findRetryDelay(listPermanentRetentions(queue, rules, [temporaryPolicy]))
   return isSuspended ? {...plan, temporaryPolicy} : {...plan, retryDelay}

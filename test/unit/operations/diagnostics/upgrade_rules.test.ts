@@ -123,6 +123,8 @@ const withTopicGrants = {
   },
 }
 
+const longPattern = `${'ä'.repeat(512)}a`
+
 interface Case {
   from: string
   to: string
@@ -224,14 +226,29 @@ const found: Record<string, Case[]> = {
       message: /runs on Erlang 25\.3\.2, and 3\.13 .* 26\.0/,
       command: 'diagnostics erlang_version',
     },
+    ...['4.2', '4.2.9'].map((to) => ({
+      from: '3.13.7',
+      to,
+      extra: {erlangVersion: '26.2.5'},
+      message: /at least 27\.0, which 3\.13\.7 does not support: upgrade to 4\.2\.8 on Erlang 26\.2 first, then Erlang/,
+      command: 'check_upgrade 4.2.8',
+    })),
+    ...['4.0.4', '4.2.8'].map((from) => ({
+      from,
+      to: '4.2.9',
+      extra: {erlangVersion: '26.2.5'},
+      message: /and 4\.2\.9 requires at least 27\.0: upgrade Erlang first$/,
+      command: 'diagnostics erlang_version',
+    })),
   ],
   'intermediate-erlang-versions': [
     {
       from: '3.10.8',
       to: '4.3',
       extra: {erlangVersion: '25.2'},
-      message: /: 26\.0 for 3\.13, 26\.2 for 4\.2, 27\.0 for 4\.3$/,
+      message: /: 26\.0 for 3\.13, 26\.2 for 4\.2\.8, 27\.0 for the latest 4\.2$/,
     },
+    {from: '3.13.7', to: '4.3', extra: {erlangVersion: '26.2.5'}, message: /: 27\.0 for the latest 4\.2$/},
   ],
   'transient-queues': [
     {
@@ -395,6 +412,38 @@ const found: Record<string, Case[]> = {
     message: /^exchange "topic" has the binding key "#\.a\.#\.#" with more than two/,
     command: 'list_bindings -p / --where source_name=topic',
   })),
+  'hash-weights': ['4.2', '4.2.6', '4.3'].map((to) => ({
+    from: '4.1.3',
+    to,
+    now: {
+      exchanges: ['x-consistent-hash', 'direct'].map((type) => ({vhost: '/', name: type, type}) as ExchangeSnapshot),
+      bindings: [
+        binding('x-consistent-hash', '10001'),
+        binding('x-consistent-hash', '10000'),
+        binding('direct', '10001'),
+      ],
+    },
+    message: /^exchange "x-consistent-hash" has the binding key "10001" with a weight above 10,000/,
+    command: 'list_bindings -p / --where source_name=x-consistent-hash',
+  })),
+  'long-patterns': [
+    {now: {policies: [{...policy({}), pattern: longPattern}]}, command: 'list_policies -p /'},
+    {now: {policies: [policy({'federation-upstream-pattern': longPattern})]}, command: 'list_policies -p /'},
+    {now: {operatorPolicies: [{...policy({}), pattern: longPattern}]}, command: 'list_operator_policies -p /'},
+    {
+      extra: {grants: [grant('p', {read: longPattern}), grant('web', {read: longPattern.slice(0, -1)})]},
+      command: 'list_permissions -p /',
+    },
+    {
+      extra: {topicGrants: [{...topicGrant('p', 'events'), write: longPattern}]},
+      command: 'list_topic_permissions -p /',
+    },
+  ].map((each) => ({
+    from: '4.2.7',
+    to: '4.2.8',
+    message: /^[a-z ]+ "p" has a pattern of more than 1,024 bytes/,
+    ...each,
+  })),
   'rejected-arguments': [
     {
       from: '4.2.1',
@@ -416,6 +465,12 @@ const found: Record<string, Case[]> = {
       },
       message: /^queue "q" has x-queue-version and x-consumer-timeout, .* it stays/,
     },
+    ...['5000', -1, 1.5].map((timeout) => ({
+      from: '4.2.1',
+      to: '4.3',
+      now: {queues: [queue('q', {type: 'quorum', arguments: {'x-consumer-timeout': timeout}})]},
+      message: /^queue "q" has x-consumer-timeout, .* it stays/,
+    })),
   ],
   'mirroring-policies': [
     {
@@ -751,6 +806,22 @@ describe('the upgrade rules', () => {
     expect(examine('4.1.1', '4.2', now).map(({rule}) => rule)).toEqual(['unchecked-settings'])
     expect(examine('4.3.1', '4.3.6', now)).toEqual([])
     expect(examine('4.3.6', '4.3', now, {featureFlags: [flag('new', 'disabled')]})).toEqual([])
+  })
+
+  it.each([
+    ['3.13.7', '4.2.8', '26.2.5'],
+    ['4.2.8', '4.3.2', '26.2.5'],
+    ['4.1.3', '4.3', '27.3'],
+  ])('accept the upgrade from %s to %s on Erlang %s', (from, to, erlangVersion) => {
+    expect(listRules(from, to, {}, {erlangVersion}).filter((rule) => rule.includes('erlang'))).toEqual([])
+  })
+
+  it.each([
+    ['4.2.5', '4.2.7'],
+    ['4.2.7', '4.3.1'],
+    ['4.2.8', '4.3'],
+  ])('accept a long pattern from %s to %s', (from, to) => {
+    expect(listRules(from, to, {policies: [{...policy({}), pattern: longPattern}]})).not.toContain('long-patterns')
   })
 
   it('do not block for feature flags on 3.13, nor from 4.0 on', () => {

@@ -11,13 +11,16 @@ import {pages} from '../../../helpers/pages.js'
 
 describe('the upgrade path', () => {
   const paths: Array<[string, string, string[] | undefined]> = [
-    ['3.10.8', '4.3', ['3.11', '3.12', '3.13', '4.2', '4.3']],
+    ['3.10.8', '4.3', ['3.11', '3.12', '3.13', '4.2.8', '4.2', '4.3']],
     ['3.10.8', '3.11', ['3.11']],
     ['3.11.18', '3.12', ['3.12']],
     ['3.11.5', '3.12', ['3.11.18', '3.12']],
     ['3.13.7', '4.0', ['4.0']],
     ['3.13.7', '4.1.2', ['4.1.2']],
-    ['3.13.7', '4.2', ['4.2']],
+    ['3.13.7', '4.2', ['4.2.8', '4.2']],
+    ['3.13.7', '4.2.8', ['4.2.8']],
+    ['4.0.3', '4.2.9', ['4.2.8', '4.2.9']],
+    ['4.0.4', '4.2', ['4.2']],
     ['4.0.5', '4.3', ['4.2', '4.3']],
     ['4.2.1', '4.3', ['4.3']],
     ['4.3.1', '4.3.6', ['4.3.6']],
@@ -30,7 +33,7 @@ describe('the upgrade path', () => {
 
   it('continues with the first version on the path to the newest one', () => {
     const next = ['3.10.8', '3.11.5', '3.13.7', '4.0.5', '4.2.0', '4.3.6', '3.8.9'].map(findNextVersion)
-    expect(next).toEqual(['3.11', '3.11.18', '4.2', '4.2', '4.3', undefined, '4.3'])
+    expect(next).toEqual(['3.11', '3.11.18', '4.2.8', '4.2', '4.3', undefined, '4.3'])
   })
 
   it('knows series and their patch versions', () => {
@@ -41,11 +44,17 @@ describe('the upgrade path', () => {
   })
 
   it('matches the documentation', () => {
-    const rows = [...String(pages['docs/guides/upgrade.md']).matchAll(/^\| (\d\.\d+) \| ([\d., ]+) \| ([\d.]+) \|$/gm)]
+    const rows = [
+      ...String(pages['docs/guides/upgrade.md']).matchAll(
+        /^\| (\d\.\d+) \| ([\d., ]+) \| ([\d.]+)(?:; 27\.0 from ([\d.]+))? \|$/gm,
+      ),
+    ]
     expect(rows.map(([, version]) => version)).toEqual(knownSeries)
-    for (const [, version = '', from = '', erlang] of rows) {
-      const paths = from.split(', ').map((before) => findUpgradePath(before, version))
-      expect([paths, minErlangVersion(version)]).toEqual([paths.map(() => [version]), erlang])
+    for (const [, version = '', from = '', erlang, raisedIn] of rows) {
+      const paths = from.split(', ').map((before) => findUpgradePath(before, `${version}.0`))
+      expect([paths, minErlangVersion(`${version}.0`)]).toEqual([paths.map(() => [`${version}.0`]), erlang])
+      const patches = Array.from({length: 20}, (_, patch) => `${version}.${patch}`)
+      expect(patches.find((each) => minErlangVersion(each) !== erlang)).toBe(raisedIn)
     }
   })
 })

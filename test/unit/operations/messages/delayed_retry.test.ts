@@ -72,6 +72,14 @@ describe('get_messages', () => {
     expect(await rmqctl(`get_messages jobs${options}`)).toMatchObject({exitCode: 2, stderr})
   })
 
+  it.each([
+    ['4.3.0', 2],
+    ['4.3.1', 0],
+  ])('sets a policy against delayed retry only if the broker accepts it: %s', async (version, exitCode) => {
+    addJobs(retry, {version})
+    expect(await rmqctl('get_messages jobs')).toMatchObject({exitCode})
+  })
+
   it('suspends delayed retry for a look', async () => {
     addJobs(retry)
     const listPolicies = capturePolicies()
