@@ -39,10 +39,11 @@ export async function readModifyWrite(
   observer: HttpClient = client,
 ): Promise<void> {
   for (let count = 0; count < maxWrites; count++) {
+    const startedAt = clock.now()
     const {replaced, durationMs} = await write(client, path, plan)
     if (Object.keys(replaced).length === 0) return
-    // A slow network or a busy broker delays the other run too.
-    await clock.sleep(Math.min(Math.max(settleMs.min, 2 * durationMs), settleMs.max))
+    // A slow network, a busy broker or a busy machine delays the other run too: allow it one read and two writes.
+    await clock.sleep(Math.min(Math.max(settleMs.min, clock.now() - startedAt + durationMs), settleMs.max))
     const later = await plan(observer).catch(ignoreError(ToolError))
     if (!Object.entries(replaced).some(([field, value]) => isSameJson(later?.replaced[field], value))) return
   }

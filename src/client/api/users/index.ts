@@ -194,6 +194,8 @@ export async function setTags(client: HttpClient, name: string, tags: string[]):
 }
 
 async function update(client: HttpClient, name: string, plan: PlanUpdate): Promise<void> {
+  // The client would otherwise load it between the read and the write, when other changes can be lost.
+  await import('./lockout.js')
   const credentials = await client.login.getCredentials()
   // The old password works again only if its change was undone. `Login` would test a refused one twice, three seconds apart.
   const observer =

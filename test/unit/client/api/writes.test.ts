@@ -269,10 +269,15 @@ describe('an update that another client may undo', () => {
     expect(vi.mocked(clock.sleep).mock.calls).toEqual([[50]])
   })
 
-  it('waits longer after a slow write', async () => {
+  it('waits longer after a slow read and a slow write', async () => {
+    const handle = fakeServers.get(origin)
+    fakeServers.set(origin, (method, url, body) => {
+      if (method === 'GET' && url.pathname === '/api/users/web') vi.advanceTimersByTime(30)
+      return handle?.(method, url, body)
+    })
     broker.on(/^PUT/, () => void vi.advanceTimersByTime(200))
     await users.setTags(client, 'web', ['a'])
-    expect(vi.mocked(clock.sleep).mock.calls).toEqual([[400]])
+    expect(vi.mocked(clock.sleep).mock.calls).toEqual([[430]])
   })
 
   it.each<Case>([
