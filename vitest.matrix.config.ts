@@ -100,6 +100,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'cluster/new_replicas': ['3.13.7', '4.2.5', '4.3'],
   'cluster/partitions': ['3.10.8', '3.13.7', '4.2.5'],
   'cluster/placement': ['3.13.7', '4.2.5'],
+  'cluster/policy_ties': ['3.13.7', '4.2.5', '4.3'],
   'cluster/replicas': ['3.10.8', '4.0.5', '4.2.5', '4.3'],
   'cluster/rolling_restart/endpoints': ['4.2.5'],
   'cluster/rolling_restart/failures': ['4.2.5'],
