@@ -4,7 +4,11 @@ import {RemovalCommand} from '../cli/base/removal.js'
 import {bulkFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
 import {exchangeColumns} from '../cli/views/exchanges.js'
 import * as exchanges from '../client/api/exchanges/index.js'
+import {usesMnesia} from '../client/api/features.js'
 import {findOrList} from '../client/api/lookup.js'
+import * as permissions from '../client/api/permissions/index.js'
+import {canKeepTopicGrants, keepTopicGrants} from '../client/api/permissions/topic_retention.js'
+import * as session from '../client/api/session/index.js'
 import {ExchangeNotFound} from '../client/broker_errors.js'
 import type {HttpClient} from '../client/http/client.js'
 import {NoSuchObject, ToolError} from '../lib/errors.js'
@@ -27,9 +31,17 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
     ...ifExistsFlag,
     ...bulkFlags,
   }
+  static override exits = {
+    ...RemovalCommand.exits,
+    differs: 'Nothing was changed, because topic permissions would be lost, or --yes is missing for --match or --where',
+  }
   static override columns = exchangeColumns
   static override defaultColumns = ['name', 'type']
   static override wording = {one: 'exchange', many: 'exchanges', verb: 'delete', done: 'deleted'}
+
+  /** The selected exchanges whose topic permissions the broker would delete. */
+  #restrictedNames: string[] = []
+  #blocker: string | undefined
 
   protected override banner() {
     return `Deleting exchange '${this.args.exchange}' in vhost '${this.flags.vhost}' ...`
@@ -45,20 +57,48 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
           (name) => exchanges.find(client, flags.vhost, name),
           () => exchanges.list(client, flags.vhost, fields),
         ),
-      remove: ({name}: Exchange, client: HttpClient) => exchanges.remove(client, flags.vhost, name, flags['if-unused']),
+      inspect: (selected: readonly Exchange[]) => this.#inspect(selected),
+      findBlocker: () => this.#blocker,
+      remove: ({name}: Exchange, client: HttpClient) => this.#remove(client, name),
     }
   }
 
   protected override async perform() {
-    const {vhost, 'if-unused': ifUnused} = this.flags
+    const {vhost} = this.flags
+    const {exchange: name} = this.args
+    const exchange = await exchanges.find(this.client, vhost, name)
     // The broker's refusal would look like a missing permission.
-    if (this.args.exchange.startsWith('amq.') && (await exchanges.find(this.client, vhost, this.args.exchange)))
-      throw new ToolError(`exchange '${this.args.exchange}' is built in, so it cannot be deleted.`, 'noPermission')
+    if (exchange && name.startsWith('amq.'))
+      throw new ToolError(`exchange '${name}' is built in, so it cannot be deleted.`, 'noPermission')
+    await this.#inspect(exchange ? [exchange] : [])
+    if (this.#blocker) throw ToolError.bare(`Nothing was deleted. ${this.#blocker}`, 'differs')
     try {
-      await exchanges.remove(this.client, vhost, this.args.exchange, ifUnused)
+      await this.#remove(this.client, name)
     } catch (error) {
       if (!(error instanceof ExchangeNotFound)) throw error
       throw new NoSuchObject(`there is no exchange '${error.subject}' in vhost '${vhost}'.`, 'dataError')
     }
+  }
+
+  /** Finds the topic permissions that would go with the exchanges. Only an administrator can see them. */
+  async #inspect(selected: readonly Exchange[]): Promise<void> {
+    const {client, flags} = this
+    const names = new Set(selected.filter(({type}) => type === 'topic').map(({name}) => name))
+    if (names.size === 0 || !session.isAdministrator(await session.whoami(client))) return
+    const grants = (await permissions.listTopicsInVhost(client, flags.vhost)).filter(({exchange}) =>
+      names.has(exchange),
+    )
+    const [first] = grants
+    if (!first || (await usesMnesia(client))) return
+    this.#restrictedNames = grants.map(({exchange}) => exchange)
+    if (await canKeepTopicGrants(client)) return
+    const command = client.formatCommand(['clear_topic_permissions', '-p', flags.vhost, first.user, first.exchange])
+    this.#blocker = `The broker would also delete topic permissions, so their users would be unrestricted if the exchange is declared again. If that is intended, clear each of them first, as with: ${command}`
+  }
+
+  #remove(client: HttpClient, name: string): Promise<unknown> {
+    const {vhost, 'if-unused': ifUnused} = this.flags
+    const restricted = this.#restrictedNames.includes(name) ? [name] : []
+    return keepTopicGrants(this.client, vhost, restricted, () => exchanges.remove(client, vhost, name, ifUnused))
   }
 }

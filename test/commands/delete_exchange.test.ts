@@ -34,7 +34,7 @@ it.each([
 ])(
   'after a 400 for the deletion and a %i for the exchange, delete_exchange exits with %i',
   async (status, exitCode) => {
-    management().get('/api/exchanges/%2F/events').reply(200, {name: 'events'})
+    management().get('/api/exchanges/%2F/events').twice().reply(200, {name: 'events'})
     management().delete('/api/exchanges/%2F/events').reply(400, {error: 'bad_request', reason: 'function_clause'})
     management()
       .get('/api/exchanges/%2F/events')

@@ -116,6 +116,35 @@ describe('the topic permissions of a pruned exchange', () => {
   })
 })
 
+describe.each([
+  ['events', 'other'],
+  ['--match=^events$', '--match=^other$'],
+])('delete_exchange %s', (events, other) => {
+  const remove = (target: string) =>
+    runRmqctl(
+      broker,
+      ['delete_exchange', '-p', 'restricted', target, ...(target.startsWith('--') ? ['--yes'] : [])],
+      asRmqctl,
+    )
+
+  it('keeps the topic permissions, or refuses until they are cleared', async () => {
+    const {exitCode, stderr} = await remove(events)
+    expect({exitCode, exists: await exists()}).toEqual({exitCode: needsExchange() ? 2 : 0, exists: needsExchange()})
+    expect(stderr.includes('clear_topic_permissions -p restricted clerk events')).toBe(needsExchange())
+    expect(await listGrants()).toEqual([grant])
+    expect(await isRestricted()).toBe(true)
+    await send('DELETE', '/topic-permissions/restricted/clerk/events')
+    expect(await remove(events)).toMatchObject({exitCode: 0})
+    expect({exists: await exists(), grants: await listGrants()}).toEqual({exists: false, grants: []})
+  })
+
+  it('deletes another topic exchange', async () => {
+    await send('PUT', '/exchanges/restricted/other', {type: 'topic', durable: true})
+    expect(await remove(other)).toMatchObject({exitCode: 0})
+    expect({exists: await exists('other'), grants: await listGrants()}).toEqual({exists: false, grants: [grant]})
+  })
+})
+
 describe('the topic permissions of a replaced exchange', () => {
   const replaced = 'exchanges: [{name: events, type: topic, arguments: {alternate-exchange: amq.fanout}}]'
 

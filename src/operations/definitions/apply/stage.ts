@@ -4,6 +4,7 @@ import * as bulk from '../../../client/api/definitions/bulk.js'
 import {deniesTransientQueues, transientQueueDenial} from '../../../client/api/features.js'
 import * as permissions from '../../../client/api/permissions/index.js'
 import {waitForOtherCreators} from '../../../client/api/permissions/other_creators.js'
+import {keepTopicGrants} from '../../../client/api/permissions/topic_retention.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {maxNamedObjects} from '../../../client/api/queues/single.js'
 import {isNotFound} from '../../../client/broker_errors.js'
@@ -22,7 +23,6 @@ import {toQueueDefinition} from '../kinds/queues.js'
 import {type Change, isPolicyKind, replacesQueue, vhostNameOf} from '../plan/plan.js'
 import {applyReplacements} from './replacements.js'
 import {ChangeWithheld, checkObjects, checkRisks, type Execution, guardChanges, revalidate} from './revalidate.js'
-import {keepTopicGrants} from './topic_grants.js'
 
 /**
  * An import has a minimum number of objects because even a small one takes seconds on a large broker, and a maximum
@@ -271,7 +271,10 @@ async function tryChange(execution: Execution, change: Change, client: HttpClien
   outcomes.inFlight.add(change)
   try {
     const apply = () => applyChange({...execution, client}, change)
-    await keepTopicGrants(execution.client, change, apply).catch(ignoreError(AlreadyApplied))
+    const {restrictedExchanges = []} = change.effects
+    await keepTopicGrants(execution.client, vhostNameOf(change), restrictedExchanges, apply).catch(
+      ignoreError(AlreadyApplied),
+    )
     outcomes.complete(change)
     return true
   } catch (error) {

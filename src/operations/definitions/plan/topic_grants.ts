@@ -1,9 +1,8 @@
 import {usesMnesia} from '../../../client/api/features.js'
 import * as permissions from '../../../client/api/permissions/index.js'
+import {canKeepTopicGrants} from '../../../client/api/permissions/topic_retention.js'
 import * as session from '../../../client/api/session/index.js'
-import * as versions from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {supports} from '../../../model/capabilities.js'
 import {type Risk, toRisk} from '../../../model/risks/risk.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import {exchange, topicPermission, user, vhost as vhostKind} from '../kinds/index.js'
@@ -41,8 +40,7 @@ export async function analyseTopicGrants(
   }
   const names = new Set<unknown>((await listKeptGrants(client, vhost, allChanges)).map((grant) => grant.exchange))
   const restricted = deleted.filter(({name}) => names.has(name))
-  if ((await versions.list(client)).some((version) => supports(version, 'topicPermissionsNeedExchange')))
-    return {changes, risks: toRisks(restricted)}
+  if (!(await canKeepTopicGrants(client))) return {changes, risks: toRisks(restricted)}
   const withRestricted = (change: Change): Change => {
     const {kind, action, item, effects} = change
     // An auto-delete exchange goes with its last binding.
