@@ -112,7 +112,15 @@ export async function findSyntaxError(text: string): Promise<{position: string; 
   const trailingComma = /,\s*$/.exec(text.slice(0, offset))
   return trailingComma && /^[\]}]/.test(text.slice(offset))
     ? {position: formatPosition(text, trailingComma.index), reason: 'unexpected comma'}
-    : {position: formatPosition(text, offset), reason: 'invalid JSON'}
+    : {position: formatPosition(text, offset), reason: reasonsByCharacter[text.charAt(offset)] ?? 'invalid JSON'}
+}
+
+const reasonsByCharacter: Record<string, string> = {
+  '/': 'JSON has no comments',
+  '#': 'JSON has no comments',
+  "'": 'JSON needs double quotes',
+  '\u201c': 'JSON needs straight quotes',
+  '\u00a0': 'a no-break space cannot separate JSON',
 }
 
 /** Describes why `parseUserJson` has rejected a text, such as `12:5: unexpected comma`, without quoting it. */
@@ -129,7 +137,7 @@ async function findErrorOffset(text: string): Promise<number> {
     return text.length
   } catch (error) {
     const [, offset = text.length] = /position (\d+)$/.exec((error as Error).message) ?? []
-    return text.length - text.slice(Number(offset)).trimStart().length
+    return text.length - text.slice(Number(offset)).replace(/^[ \t\r\n]+/, '').length
   }
 }
 

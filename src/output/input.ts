@@ -18,7 +18,7 @@ import type {Io} from './io.js'
 export const inputLimits = {settings: 10, yaml: 30, document: 100, message: 200}
 
 /** Input that cannot be used (exit code 65). The message does not quote the input, which may contain secrets. */
-export class UnreadableInput extends ToolError {
+class UnreadableInput extends ToolError {
   /**
    * @param source the name of the input, such as `standard input`
    * @param code the reason. It stands in for a file system error code such as ENOENT, so that callers can report both alike.

@@ -41,7 +41,7 @@ const upstream = (value: string) =>
 
 describe('an error of apply never quotes', () => {
   for (const [description, text, reason] of [
-    ['a URI without a scheme', upstream('{uri: "u:s3cret@mq.example"}'), 'not a valid URI'],
+    ['a URI without a scheme', upstream('{uri: "u:s3cret@mq.example"}'), 'must start with amqp://'],
     ['a passphrase in a URI', upstream('{uri: "amqps://u:pw@mq.example?password=s3cret&port=1"}'), 'not a valid URI'],
     ['a reference to a text with quotes', upstream('{uri: "amqp://h", expires: "${env:TEST_QUOTE}"}'), 'number'],
     ['a reference to a long text', upstream('{uri: "amqp://h", expires: "${env:TEST_LONG}"}'), 'number'],

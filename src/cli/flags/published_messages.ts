@@ -128,10 +128,11 @@ async function* readRecords(io: Io, file: string, flags: PublishFlags): AsyncGen
   let lineNumber = 0
   try {
     const input = await openInput(io, file).catch(throwReadError(file))
-    for await (const text of readTextLines(input, '--from', inputLimits.message)) {
-      lineNumber++
-      if (text.trim() !== '') yield {...(await parseRecord(text, lineNumber, flags)), line: lineNumber}
-    }
+    for await (const lines of readTextLines(input, '--from', inputLimits.message))
+      for (const text of lines.split('\r')) {
+        lineNumber++
+        if (text.trim() !== '') yield {...(await parseRecord(text, lineNumber, flags)), line: lineNumber}
+      }
   } catch (error) {
     if (!(error instanceof NotText)) throw error
     throw createLineError(lineNumber + 1, `is truncated within a character, or ${error.code}`)

@@ -7,7 +7,7 @@ import {parseTags} from './session/index.js'
 
 class OutdatedBody extends Error {}
 
-export interface Update {
+interface Update {
   /** The body of the PUT, or `undefined` if none is needed. */
   body: JsonObject | undefined
   /** The present values of the fields that the PUT changes. See `listReplaced`. */

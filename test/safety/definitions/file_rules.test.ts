@@ -142,7 +142,14 @@ describe('import_definitions', () => {
     expect(await rmqctl('import_definitions', '-p', 'b', file)).toMatchObject({exitCode: 0})
   })
 
-  it('changes nothing if the file exceeds the configured limit, and apply takes that file', async () => {
+  it.runIf(isVersionAtLeast('3.13'))('changes nothing if the file exceeds the default limit', async () => {
+    const file = write(JSON.stringify({vhosts: [{name: 'large'}], description: ' '.repeat(25e6)}))
+    expect(await rmqctl('import_definitions', file)).toMatchObject(refusal(69, 'management.http.max_body_size'))
+    expect(await exists('/vhosts/large')).toBe(false)
+  })
+
+  // 3.13.7 applies no limit to the first 8 MB.
+  it.runIf(isVersionAtLeast('4.2'))('assumes no fixed limit, and apply takes a file beyond it', async () => {
     const node = await startNode({config: ['management.http.max_body_size = 50000']})
     onTestFinished(() => node.stop())
     const toFile = (vhost: string, length: number) => {

@@ -136,7 +136,9 @@ describe('an export of the broker', () => {
     expect(await planOf('diff', file)).toMatchObject({changes: [], exitCode: 0})
     await client.close()
     const {changes, stderr, exitCode} = await planOf('apply', file)
-    expect({changes, stderr, exitCode}).toEqual({changes: [], stderr: '', exitCode: 0})
+    expect({changes, exitCode}).toEqual({changes: [], exitCode: 0})
+    // Only a name that someone has chosen may be a typo.
+    expect(stderr).toMatch(/^Note: .* needs the queue "reply ä".*\n$/)
     expect((await rmqctl('apply', file)).stdout).toContain('2 bindings in the export ignored')
   })
 
@@ -423,7 +425,8 @@ describe('dump', () => {
     for (const name of ['z', 'a', 'm'])
       await send('PUT', `/queues/${v}/${name}`, {durable: true, arguments: {'x-queue-type': 'classic'}})
     await send('PUT', `/exchanges/${v}/brief`, {type: 'topic', auto_delete: true})
-    await send('POST', `/bindings/${v}/e/brief/q/a`, {routing_key: 'k'})
+    await send('PUT', `/queues/${v}/brief`, {durable: true, auto_delete: true})
+    await send('POST', `/bindings/${v}/e/brief/q/brief`, {routing_key: 'k'})
     const {stdout, stderr} = await rmqctl('dump', '-p', vhost)
     expect(stdout).toContain(
       ['a', 'm', 'z'].map((name) => `  - {name: ${name}, arguments: {x-queue-type: classic}}\n`).join(''),

@@ -198,6 +198,13 @@ it('a batch with CR line ends runs each of its commands', async () => {
   expect(writes()).toHaveLength(2)
 })
 
+it('a backup with CR line ends restores each of its messages', async () => {
+  const {env, writes} = await startStubBroker(responses)
+  const stdin = ['a', 'b'].map((payload) => `${JSON.stringify({routing_key: 'q', payload})}\r`).join('')
+  expect(await runShared(['publish_message', '--from', '-'], {env, stdin})).toMatchObject({exitCode: 0})
+  expect(writes().map(({body}) => JSON.parse(body).payload)).toEqual(['a', 'b'])
+})
+
 describe('input beyond its limit', () => {
   /** The file is sparse, so it takes no space. */
   function writeHugeFile(): string {

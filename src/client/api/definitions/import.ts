@@ -60,7 +60,11 @@ export async function importAll(client: HttpClient, file: JsonObject): Promise<v
       throw new NothingChanged(tooLargeReason, 'unavailable')
     if (HttpError.is(error, 400)) throw toImportError(error.reason, newVhosts.length > 0)
     if (HttpError.is(error, 500))
-      throw new ToolError(`${error.message} ${partialImportNotice}`, 'unavailable', {cause: error})
+      throw new ToolError(
+        `${error.message} 'rmqctl validate' may find the cause. ${partialImportNotice}`,
+        'unavailable',
+        {cause: error},
+      )
     throw error
   }
   if (cleanupError) throw cleanupError

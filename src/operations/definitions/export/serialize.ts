@@ -56,8 +56,8 @@ function toPlainJson(value: JsonWith<InterpolatedString>, escapeText: (text: str
 }
 
 function toYamlNode(value: Json): Node {
-  // Without quotes, the key `<<` would merge its value into the map.
-  if (typeof value === 'string' && (value === '<<' || escapeControlCharacters(value) !== value))
+  // Without quotes, the key `<<` would merge its value into the map, and a no-break space be taken for a typo.
+  if (typeof value === 'string' && (/^<<$|\u00a0/.test(value) || escapeControlCharacters(value) !== value))
     return Object.assign(new Scalar(value), {type: Scalar.QUOTE_DOUBLE})
   if (value instanceof Float) return Object.assign(new Scalar(value.value), {minFractionDigits: 1})
   if (Array.isArray(value)) {

@@ -98,6 +98,9 @@ function resolveAliases(node: unknown, fail: Fail, anchors = new Map<string, Exp
       anchors.get(node.source) ??
       fail(`an alias (*name) has no anchor before it in its document. ${quotingCure}`, node.range?.[0])
     )
+  // To YAML, this space from a web page is text: it would join the indentation to a key, or a key to its value.
+  if (yaml.isScalar(node) && node.type === 'PLAIN' && /^(-?\u00a0|[\w-]+:\u00a0)/.test(String(node.source)))
+    fail(`a no-break space (U+00A0) cannot separate YAML: use a space. ${quotingCure}`, node.range?.[0])
   // An alias inside its own anchor expands for ever.
   const expansion = {node, size: Number.POSITIVE_INFINITY}
   if (yaml.isNode(node) && node.anchor) anchors.set(node.anchor, expansion)

@@ -1,6 +1,7 @@
 import {writeFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {describe, expect, it} from 'vitest'
+import {serializeDefinitions} from '../../../../src/operations/definitions/export/serialize.js'
 import {parseYaml} from '../../../../src/operations/definitions/load/yaml.js'
 import {writeDefinitionsFile as write} from '../../../helpers/definitions_file.js'
 import {mockNetwork} from '../../../helpers/network.js'
@@ -120,10 +121,19 @@ describe('YAML', () => {
   it.each([
     ['queues:\n\t- name: a', ':2:1: a tab cannot indent YAML'],
     ['policies:\n- pattern: "^a\\.b"', ':2:15: a backslash in double quotes'],
+    ['queues:\n- name:\u00a0a', ':2:3: a no-break space (U+00A0) cannot separate YAML'],
+    ['queues:\n- name: a\n\u00a0 durable: false', ':3:1: a no-break space'],
+    ['{"queues": [] // none\n}', ':1:15: JSON has no comments'],
     ['queues: [{<<: 5}]', 'a merge (<<) needs an alias of a map'],
     ['x-a: &a {}\n---\nqueues: [*a]', ':3:10: an alias (*name) has no anchor before it in its document'],
   ])('names the cause in %j', async (text, problem) => {
     expect(await validate(text)).toMatchObject(refusal(problem))
+  })
+
+  it('reads a no-break space inside a name, and any in a dump', async () => {
+    expect(parse('name: a\u00a0b')).toEqual([{name: 'a\u00a0b'}])
+    const document = {queues: [{name: '\u00a0a'}, {name: 'b:\u00a0c'}]}
+    expect(parse(await serializeDefinitions(document, false))).toEqual([document])
   })
 
   it('strips the final newline of a block only from a credential', () => {
