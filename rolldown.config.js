@@ -26,8 +26,12 @@ export default defineConfig({
       'node:http2': `${import.meta.dirname}/scripts/no_http2.cjs`,
     },
   },
-  // This turns the /v patterns of string-width into calls. V8 would spend over 10 ms on checking them while it reads the file.
-  transform: {target: 'es2023'},
+  transform: {
+    // This turns the /v patterns of string-width into calls. V8 would spend over 10 ms on checking them while it reads the file.
+    target: 'es2023',
+    // With this, undici leaves out its second, experimental HTTP parser.
+    define: {esbuildDetection: 'true'},
+  },
   output: {
     dir: 'dist',
     // Node's loader for ES modules takes time to start.

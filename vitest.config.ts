@@ -44,7 +44,7 @@ export const onBroker = {
 const firstGroup = {maxWorkers: availableParallelism() + 2, sequence: {groupOrder: 1}} satisfies Options
 
 /** Keeps the transformed modules between runs, by the hash of their content. */
-const moduleCache = {experimental: {fsModuleCache: true}} satisfies Options
+const moduleCache = {fsModuleCache: true} satisfies Options
 
 export const reporters = ['./test/helpers/summary_reporter.ts']
 export const globalSetup = ['test/helpers/isolated_environment.ts']

@@ -28,6 +28,9 @@ const embeddedCode: Record<string, Record<string, string>> = {
   },
 }
 
+/** The files of a package with the licences of embedded data. */
+const embeddedLicenses: Record<string, string[]> = {'@cfworker/json-schema': ['src/UNICODE-LICENSE.txt']}
+
 /** The bundler adds these helpers, which belong to no package in the bundle. */
 const bundlerCode = {
   'runtime helpers from rolldown': '2024-present VoidZero Inc. & Contributors',
@@ -67,6 +70,7 @@ function readLicense(directory: string): string {
   const holder = missingHolders[name]
   const text = file ? readFileSync(join(directory, file), 'utf8').trim() : holder && formatMit(holder)
   if (!text) throw new Error(`${name} has no licence text: add it to scripts/licenses.ts.`)
-  const texts = [text, ...formatEmbedded(name, embeddedCode[name])]
+  const embedded = (embeddedLicenses[name] ?? []).map((path) => readFileSync(join(directory, path), 'utf8').trim())
+  const texts = [text, ...formatEmbedded(name, embeddedCode[name]), ...embedded]
   return `${name} ${version} (${license})\n\n${texts.join('\n\n')}\n`
 }

@@ -50,6 +50,10 @@ function run(command, ...args) {
 
 /** Installs the packages of package-lock.json if node_modules is missing or differs. */
 export function install() {
+  if (Number.parseInt(process.versions.node, 10) < 26) {
+    console.error(`rmqctl needs Node.js 26 or later, but this is ${process.version}.`)
+    process.exit(1)
+  }
   if (isInstalled()) return
   console.error('Installing dependencies …')
   // Within `npm install --global`, npm would install these packages globally too.

@@ -24,7 +24,7 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           # The packages include this version of Node.js.
-          node-version: 24
+          node-version: 26
           check-latest: true
       - name: Check that the tag matches the package version
         run: |
@@ -54,16 +54,13 @@ jobs:
 
   install:
     needs: package
-    strategy:
-      matrix:
-        node: [20, 22, 24]
     runs-on: ubuntu-latest
     timeout-minutes: 10
     permissions: {}
     steps:
       - uses: actions/setup-node@v4
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
       - uses: actions/download-artifact@v4
         with:
           name: package
@@ -92,6 +89,7 @@ jobs:
           path: release
       - name: Install and run the Debian package
         run: |
+          apt-get update
           apt-get install --yes "./release/rmqctl_${GITHUB_REF_NAME#v}_$(dpkg --print-architecture).deb"
           rmqctl list_users --dry-run
           ln -s /usr/bin/rmqctl rabbitmqctl

@@ -157,7 +157,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     const deadline = clock.now() + timeout * 1000
     // The messages that are in the tap at the deadline are still printed.
     let backlog = Number.POSITIVE_INFINITY
-    for (let remaining = count; remaining > 0 && !signal.aborted; ) {
+    for (let remaining = count; remaining > 0 && !signal.aborted;) {
       await this.#assertTimeToDisableTracing(tap)
       const isOverdue = clock.now() > deadline
       const messages = await tap.fetchMessages(Math.min(remaining, backlog, 100))

@@ -3,7 +3,7 @@
 import type {ChildProcess, SpawnOptions} from 'node:child_process'
 import {accessSync, constants, lstatSync, statSync} from 'node:fs'
 import {delimiter, extname, resolve} from 'node:path'
-import spawn from 'cross-spawn'
+import {spawn} from 'cross-spawn'
 import {ConfigError} from '../lib/errors.js'
 
 /** Whether a program is given by its path, instead of a name to look up in PATH. */

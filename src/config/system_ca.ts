@@ -1,7 +1,6 @@
 import {readdirSync, readFileSync} from 'node:fs'
 import {delimiter, join} from 'node:path'
 import tls from 'node:tls'
-import {getOrCompute} from '../lib/collections.js'
 
 /** The paths of the system's CA bundle on Debian and Alpine, Fedora and RHEL (two paths), SUSE, and macOS and the BSDs. */
 const bundleFiles = [
@@ -26,7 +25,9 @@ const cache = new Map<string, string[]>()
  */
 export function readSystemCa(env: NodeJS.ProcessEnv): string[] {
   const key = JSON.stringify([env.SSL_CERT_FILE, env.SSL_CERT_DIR, env.NODE_EXTRA_CA_CERTS])
-  return getOrCompute(cache, key, () => [...new Set([...readStore(env), ...readCertificates(env.NODE_EXTRA_CA_CERTS)])])
+  return cache.getOrInsertComputed(key, () => [
+    ...new Set([...readStore(env), ...readCertificates(env.NODE_EXTRA_CA_CERTS)]),
+  ])
 }
 
 function readStore({SSL_CERT_FILE: file, SSL_CERT_DIR: directories}: NodeJS.ProcessEnv): readonly string[] {
@@ -37,13 +38,9 @@ function readStore({SSL_CERT_FILE: file, SSL_CERT_DIR: directories}: NodeJS.Proc
   const hashedFiles = (directories ? directories.split(delimiter) : defaultDirectories).flatMap(listHashedFiles)
   const certificates = [...bundle, ...hashedFiles.flatMap(readCertificates)]
   if (isWindows || process.platform === 'darwin')
-    return [...certificates, ...readNativeStore(), ...tls.rootCertificates]
+    return [...certificates, ...tls.getCACertificates('system'), ...tls.rootCertificates]
   return certificates.length > 0 ? certificates : tls.rootCertificates
 }
-
-/** Reads the Windows certificate store or the macOS keychain, which Node.js can from 22.15 on. */
-const readNativeStore = (): string[] =>
-  (tls as {getCACertificates?: (type: 'system') => string[]}).getCACertificates?.('system') ?? []
 
 function readFirstBundle(files: readonly (string | undefined)[]): string[] {
   for (const file of files) {

@@ -1,7 +1,6 @@
 /** Matches untrusted regular expressions in bounded time. Every pattern from a broker or a file is matched here. */
 
 import {createContext, Script} from 'node:vm'
-import {getOrCompute} from './collections.js'
 import {ToolError} from './errors.js'
 
 /** The processor time that a group of patterns may use: one second, plus a millisecond for each distinct name. */
@@ -50,7 +49,7 @@ export class PatternSet {
 
   /** Returns the results for `name` by pattern index: `undefined` if a pattern is invalid, or time has run out. */
   match(name: string): (index: number) => boolean | undefined {
-    const results = getOrCompute(this.#results, name, () => this.#evaluate(name))
+    const results = this.#results.getOrInsertComputed(name, () => this.#evaluate(name))
     return (index) => outcomes[results[index] ?? 0]
   }
 
@@ -77,7 +76,7 @@ export class PatternSet {
   #needsTimeout(name: string): boolean {
     const length = Math.ceil(name.length / 16) * 16
     const sumSteps = () => this.#patterns.reduce((sum, pattern) => sum + (pattern ? countSteps(pattern, length) : 0), 0)
-    return getOrCompute(this.#stepsByLength, length, sumSteps) > maxStepsWithoutTimeout
+    return this.#stepsByLength.getOrInsertComputed(length, sumSteps) > maxStepsWithoutTimeout
   }
 }
 

@@ -1,4 +1,3 @@
-import {getOrCompute} from './collections.js'
 import {posixQuote} from './shell_quote.js'
 
 /** Whether an argument looks like a flag. `-`, `- x` and negative numbers do not. */
@@ -137,7 +136,7 @@ class JsonFieldTracker {
 
   #isSecret(name: string): boolean {
     const isSecret = () => isSecretName(name) || (this.isJwk && /^(?:k|d|p|q|dp|dq|qi)$/.test(name))
-    return getOrCompute(this.#isSecretByName, name, isSecret)
+    return this.#isSecretByName.getOrInsertComputed(name, isSecret)
   }
 }
 

@@ -1,5 +1,5 @@
 import {compareBytes} from '../lib/byte_order.js'
-import {getOrCompute, mapValues} from '../lib/collections.js'
+import {mapValues} from '../lib/collections.js'
 import {ToolError} from '../lib/errors.js'
 import type {Json, JsonObject} from '../lib/json.js'
 import {compileBytePatterns} from './byte_pattern.js'
@@ -151,7 +151,7 @@ const compiledPolicyCache = new WeakMap<readonly NamedPolicy[], CompiledPolicies
 
 /** The result is cached, so that all queues of a virtual host share one time limit for pattern matching. */
 const compilePolicies = (policies: readonly NamedPolicy[]): CompiledPolicies =>
-  getOrCompute(compiledPolicyCache, policies, () => {
+  compiledPolicyCache.getOrInsertComputed(policies, () => {
     const sorted = policies.toSorted(byPriority)
     const indexes = new Map(sorted.map((policy, index) => [policy, index]))
     return {sorted, indexes, match: compileBytePatterns(sorted.map(({pattern}) => pattern))}
@@ -281,7 +281,7 @@ const unsupportedByQueueType: Partial<Record<string, readonly UnsupportedSetting
 const unsupportedSettingsCache = new Map<string, Set<string>>()
 
 const listUnsupportedSettings = (type: string, version: string): Set<string> =>
-  getOrCompute(unsupportedSettingsCache, `${type} ${version}`, () => {
+  unsupportedSettingsCache.getOrInsertComputed(`${type} ${version}`, () => {
     const groups = (unsupportedByQueueType[type] ?? []).filter(
       (group) => (!group.with || supports(version, group.with)) && !(group.without && supports(version, group.without)),
     )

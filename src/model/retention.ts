@@ -1,4 +1,3 @@
-import {getOrCompute} from '../lib/collections.js'
 import type {Json} from '../lib/json.js'
 import {formatDuration} from '../lib/numbers.js'
 import {supports} from './capabilities.js'
@@ -70,7 +69,7 @@ export class Retention {
 
   /** Returns a limit as a number of messages, bytes, milliseconds or deliveries; `Infinity` if unlimited. */
   limit(name: RetentionLimit): number {
-    return getOrCompute(this.#limits, name, () => {
+    return this.#limits.getOrInsertComputed(name, () => {
       const value = this.get(name)
       const hasDefault =
         name === 'delivery-limit' && this.#queue.type === 'quorum' && supports(this.#version, 'defaultDeliveryLimit')

@@ -1,5 +1,5 @@
 import {compareBytes} from '../lib/byte_order.js'
-import {getOrCompute, groupBy} from '../lib/collections.js'
+import {groupBy} from '../lib/collections.js'
 import {type JsonObject, toCanonicalJson} from '../lib/json.js'
 import {
   type Certainty,
@@ -79,7 +79,7 @@ const bindingKeys = new WeakMap<JsonObject, string>()
 
 /** Returns a key that identifies a binding within its virtual host. */
 export const toBindingKey = (binding: JsonObject) =>
-  getOrCompute(bindingKeys, binding, () => toCanonicalJson(bindingFields.map((field) => binding[field] ?? null)))
+  bindingKeys.getOrInsertComputed(binding, () => toCanonicalJson(bindingFields.map((field) => binding[field] ?? null)))
 
 /** With more bindings on a direct or topic exchange, searching a trie is cheaper than comparing each. */
 const maxUnindexedBindings = 4
@@ -147,8 +147,8 @@ export class Routing {
 
   /** Lists the bindings that are reachable from `exchange` here, but not from `otherExchange` in `other`. */
   listLostBindings(exchange: string, other: Routing, otherExchange: string): readonly Binding[] {
-    const cache = getOrCompute(this.#lostBindings, other, () => new Map())
-    return getOrCompute(cache, JSON.stringify([exchange, otherExchange]), () => {
+    const cache = this.#lostBindings.getOrInsertComputed(other, () => new Map())
+    return cache.getOrInsertComputed(JSON.stringify([exchange, otherExchange]), () => {
       const reached = new Set(other.findReachableExchanges(otherExchange))
       return this.findReachableExchanges(exchange).flatMap((source) => {
         const bindings = this.#bySource.get(source) ?? []
@@ -163,7 +163,7 @@ export class Routing {
   /** Returns the queues that messages may reach. Empty for the default exchange if `messages` has no routing key. */
   findReachableQueues(exchange: string, messages: Messages = {}): ReadonlySet<string> {
     const hops = this.#follow(exchange, messages)
-    return getOrCompute(this.#queuesByHops, hops, () => {
+    return this.#queuesByHops.getOrInsertComputed(hops, () => {
       const names = new Set<string>()
       for (const {targets} of hops.values()) for (const {name, isQueue} of targets) if (isQueue) names.add(name)
       return names
@@ -268,7 +268,7 @@ export class Routing {
     const {routingKey = null, keyPattern = null, headers = null} = messages
     const key = JSON.stringify([exchange, routingKey, keyPattern, headers && toCanonicalJson(headers)])
     if (this.#hops.size >= maxCachedRoutes) this.#hops.clear()
-    return getOrCompute(this.#hops, key, () => this.#findHops(exchange, messages))
+    return this.#hops.getOrInsertComputed(key, () => this.#findHops(exchange, messages))
   }
 
   #findHops(exchange: string, messages: Messages): Map<string, Hop> {
@@ -281,7 +281,7 @@ export class Routing {
       const source = this.findExchange(name)
       if (!source) continue
       const findHop = () => this.#findHop(source, messages)
-      const hop = isAnyMessage ? getOrCompute(this.#generalHops, name, findHop) : findHop()
+      const hop = isAnyMessage ? this.#generalHops.getOrInsertComputed(name, findHop) : findHop()
       hops.set(name, hop)
       for (const target of hop.targets) if (!target.isQueue) reached.add(target.name)
       if (hop.alternate !== undefined) reached.add(hop.alternate)
@@ -290,7 +290,7 @@ export class Routing {
   }
 
   #getTrie(exchange: string): TopicTrie<Binding> {
-    return getOrCompute(this.#tries, exchange, () => {
+    return this.#tries.getOrInsertComputed(exchange, () => {
       const trie = new TopicTrie<Binding>()
       for (const binding of this.#bySource.get(exchange) ?? []) trie.add(binding.routing_key, binding)
       return trie
@@ -336,7 +336,7 @@ function deliversAll(exchange: string, hops: ReadonlyMap<string, Hop>, counts: (
     (targets.every(isSafe) && (isAlwaysMatched || safeExchanges.has(alternate)))
   // Bindings can form cycles, so the set grows from the queues backwards until it is stable.
   const backwards = [...hops].reverse()
-  for (let size = -1; size < safeExchanges.size; ) {
+  for (let size = -1; size < safeExchanges.size;) {
     size = safeExchanges.size
     for (const [name, hop] of backwards) if (!safeExchanges.has(name) && losesNothing(hop)) safeExchanges.add(name)
   }

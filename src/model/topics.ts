@@ -1,5 +1,3 @@
-import {getOrCompute} from '../lib/collections.js'
-
 /** A routing key or a topic pattern, split at its dots. */
 export type Words = readonly string[]
 
@@ -89,7 +87,7 @@ export class TopicTrie<T> {
 
   add(key: string, item: T): void {
     let node: TopicTrie<T> = this
-    for (const word of toIndexedWords(key)) node = getOrCompute(node.#children, word, () => new TopicTrie(word))
+    for (const word of toIndexedWords(key)) node = node.#children.getOrInsertComputed(word, () => new TopicTrie(word))
     node.#items.push(item)
   }
 

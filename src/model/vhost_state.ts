@@ -1,4 +1,3 @@
-import {getOrCompute} from '../lib/collections.js'
 import {type JsonObject, toCanonicalJson} from '../lib/json.js'
 import type {QueueDefinition, QueueState} from './behaviour/settings.js'
 import type {Messages} from './binding_match.js'
@@ -102,7 +101,7 @@ export class VhostState {
    */
   hasRoutesOf(other: VhostState, exchange: string): boolean {
     if (this.#origin !== other) return false
-    return getOrCompute(this.#keptRoutes, exchange, () => {
+    return this.#keptRoutes.getOrInsertComputed(exchange, () => {
       const isKept = (name: string) => this.findQueue(name) === other.findQueue(name)
       if (exchange === '') return [...this.facts.queues.keys()].every(isKept)
       return (
@@ -148,7 +147,7 @@ export class VhostState {
    * @throws ToolError (65) if too many policy patterns cannot be evaluated
    */
   possibleRetentions(name: string): Retention[] {
-    return getOrCompute(this.#retentions, name, () => {
+    return this.#retentions.getOrInsertComputed(name, () => {
       const {queue, rules} = this.queueState(name)
       const definition = this.facts.definitions?.get(name)
       const policies = definition ? [{definition}] : this.possiblePolicies(name)
@@ -171,7 +170,7 @@ export class VhostState {
     const retention = this.retention(name)
     if (retention.deadLetterExchange === undefined) return undefined
     const exists = (target: string) => this.findQueue(target) !== undefined
-    return getOrCompute(this.#deadLetterRoutes, name, () =>
+    return this.#deadLetterRoutes.getOrInsertComputed(name, () =>
       findDeadLetterRoute({name, retention}, this.routing, exists),
     )
   }

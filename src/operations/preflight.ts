@@ -11,7 +11,6 @@ import * as versions from '../client/api/versions.js'
 import type {HttpClient} from '../client/http/client.js'
 import {tokenAdvice} from '../client/http/login.js'
 import {toNeed} from '../client/http/needs.js'
-import {getOrCompute} from '../lib/collections.js'
 import {type ExitName, ignoreStatus, NothingChanged, statisticsDisabledReason, ToolError} from '../lib/errors.js'
 import {endSentence, pluralize} from '../lib/text.js'
 import {compileBytePatterns} from '../model/byte_pattern.js'
@@ -159,7 +158,7 @@ const checkPermissions: Check = async (
   const matchers = new Map<string, ReturnType<typeof compileBytePatterns>>()
   const isPermitted = ({vhost, access, name}: (typeof required)[number]) => {
     const pattern = grants.find((grant) => grant.vhost === vhost)?.[access] ?? ''
-    const match = getOrCompute(matchers, pattern, () => compileBytePatterns([pattern]))
+    const match = matchers.getOrInsertComputed(pattern, () => compileBytePatterns([pattern]))
     // An empty pattern denies everything.
     return pattern !== '' && match(name)(0)
   }

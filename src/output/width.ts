@@ -3,11 +3,7 @@ import {stringWidth} from './string_width.cjs'
 const isAscii = (text: string) => /^[ -~]*$/.test(text)
 
 /** Returns the display width of a string, with a fast path for ASCII. */
-export function measureWidth(text: string): number {
-  if (isAscii(text)) return text.length
-  // On Node.js 20, string-width takes a time that grows with the square of the length.
-  return (text.match(/.{1,500}/gsu) ?? []).reduce((width, part) => width + stringWidth(part), 0)
-}
+export const measureWidth = (text: string): number => (isAscii(text) ? text.length : stringWidth(text))
 
 /** Truncates text to a display width. Wide characters count as two, and grapheme clusters are not split. */
 export const truncateEnd = (text: string, width: number): string =>
@@ -23,7 +19,7 @@ interface WrapOptions {
 /** Wraps one line of text, after a space or a comma if possible. */
 export function wrapText(text: string, width: number, {indent = 0, keepsWords = false}: WrapOptions = {}): string[] {
   const lines: string[] = []
-  for (let remaining = splitGraphemes(text); remaining.length > 0; ) {
+  for (let remaining = splitGraphemes(text); remaining.length > 0;) {
     const margin = lines.length === 0 ? 0 : indent
     // A single character may be wider than the line.
     const end = findBreak(remaining, Math.max(1, takeFitting(remaining, width - margin).length), keepsWords)

@@ -1,7 +1,7 @@
 // As tests, the checks use the processors while the integration tests wait for the broker.
 import {join} from 'node:path'
 
-import spawn from 'cross-spawn'
+import {spawnSync} from 'cross-spawn'
 import {expect, it} from 'vitest'
 
 import {root} from '../helpers/paths.js'
@@ -13,7 +13,7 @@ const argsByCommand = {
 }
 
 it.each(Object.entries(argsByCommand))('%s finds nothing', (command, args) => {
-  const {status, stdout, stderr} = spawn.sync(join(root, 'node_modules/.bin', command), args, {
+  const {status, stdout, stderr} = spawnSync(join(root, 'node_modules/.bin', command), args, {
     cwd: root,
     encoding: 'utf8',
   })

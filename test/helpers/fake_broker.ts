@@ -1,5 +1,4 @@
 import type {ReceivedMessage} from '../../src/client/api/messages/index.js'
-import {getOrCompute} from '../../src/lib/collections.js'
 import type {JsonObject} from '../../src/lib/json.js'
 import {listMatching, type PolicyTarget} from '../../src/model/effective_policy.js'
 import type {NamedPolicy} from '../../src/model/policy.js'
@@ -253,7 +252,7 @@ export class FakeBroker {
   #findPolicy(target: PolicyTarget): NamedPolicy | undefined {
     // `listMatching` compiles the patterns once for each array.
     const json = JSON.stringify([...this.policies.values()])
-    const policies = getOrCompute(this.#policyLists, json, () => JSON.parse(json))
+    const policies = this.#policyLists.getOrInsertComputed(json, () => JSON.parse(json))
     return listMatching(policies, target, this.version)[0]
   }
 

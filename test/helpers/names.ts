@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 /**
  * These fragments are special in paths, queries, shells, patterns, tables or terminals, or are confusable with others.
@@ -149,7 +149,11 @@ function truncate(name: string): string {
  * Generates distinct names from all of Unicode. Most contain special characters, and many come with a similar name that
  * incorrect escaping would confuse them with. The same seed gives the same names.
  */
-export function generateAdversarialNames(count: number, seed: number, isAllowed: (name: string) => boolean): string[] {
-  const samples = fc.sample(arbitraryNamePair, {seed, numRuns: 2 * count}).flat()
+export async function generateAdversarialNames(
+  count: number,
+  seed: number,
+  isAllowed: (name: string) => boolean,
+): Promise<string[]> {
+  const samples = (await fc.sample(arbitraryNamePair, {seed, numRuns: 2 * count})).flat()
   return [...new Set(samples)].filter(isAllowed).slice(0, count)
 }

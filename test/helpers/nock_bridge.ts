@@ -1,6 +1,6 @@
 /**
- * Passes the requests of undici's pools to nock, which intercepts only `fetch` and `node:http` before 15.0.1, a version
- * that requires Node.js 22. No socket is involved, so tests of connections and their limits use `Servers` instead.
+ * Passes the requests of undici's pools to the stateful fakes, and the others to nock. The pools open no socket, so tests
+ * of connections and their limits use `Servers` instead.
  */
 import {syncBuiltinESMExports} from 'node:module'
 import net from 'node:net'
@@ -95,7 +95,7 @@ async function exchange(pool: Pool, request: Dispatcher.DispatchOptions, handler
   if (pool.destroyed) return abort(new Error('The client is destroyed'))
   handler.onRequestStart?.(controller, undefined)
   if (isAborted) return
-  const reply = await respond(request).catch(abort)
+  const reply = await respond(request).catch((error) => abort(error.cause ?? error))
   if (!reply || isAborted) return
   controller.rawHeaders = Object.entries(reply.headers).flat()
   handler.onResponseStart?.(controller, reply.status, reply.headers)
@@ -110,13 +110,18 @@ function openDummySocket(event: 'connect' | 'secureConnect') {
   return Object.assign(socket, {setTimeout: () => socket})
 }
 
+/** The proxies of the tests pass the port of a real server, and `fetch`, whose sockets nock intercepts, a `highWaterMark`. */
+const stubConnector =
+  (connect: typeof net.connect | typeof tls.connect, event: 'connect' | 'secureConnect') =>
+  (target: number | object, ...rest: unknown[]) =>
+    typeof target === 'number' || 'highWaterMark' in target
+      ? Reflect.apply(connect, undefined, [target, ...rest])
+      : openDummySocket(event)
+
 export function activateNock(): void {
   nock.activate()
-  // rmqctl passes an object. The proxies of the tests pass the port of a real server.
-  const connect = (...args: unknown[]) =>
-    typeof args[0] === 'number' ? Reflect.apply(realConnectors.http, net, args) : openDummySocket('connect')
-  Object.assign(net, {connect})
-  Object.assign(tls, {connect: () => openDummySocket('secureConnect')})
+  Object.assign(net, {connect: stubConnector(realConnectors.http, 'connect')})
+  Object.assign(tls, {connect: stubConnector(realConnectors.https, 'secureConnect')})
   syncBuiltinESMExports()
   Pool.prototype.dispatch = function (request, handler) {
     exchange(this, request, handler)

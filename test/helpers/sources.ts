@@ -2,7 +2,6 @@ import type {Command} from '@oclif/core/command'
 import {Config, Plugin} from '@oclif/core/config'
 import {readCommands} from '../../scripts/manifest.js'
 import {loadConfig} from '../../src/cli/oclif/config.js'
-import {getOrCompute} from '../../src/lib/collections.js'
 import {root} from './paths.js'
 
 /** Loads the commands from `src` through vitest, so that they share modules such as the clock with the tests. */
@@ -11,7 +10,7 @@ class SourcePlugin extends Plugin {
   readonly #classes = new Map<string, Promise<Command.Class>>()
 
   override findCommand(id: string) {
-    return getOrCompute(this.#classes, id, async () => {
+    return this.#classes.getOrInsertComputed(id, async () => {
       const file = new URL(`../../src/commands/${id.replaceAll(':', '/')}.ts`, import.meta.url)
       return Object.assign((await import(file.href)).default, {id})
     })

@@ -78,7 +78,7 @@ export class TcpProxy {
       client.write(data)
       if (data.toString('latin1', 0, 10) === 'HTTP/1.1 2') this.succeeded.push(lastRequest)
     }
-    upstream.on('data', (data) => {
+    upstream.on('data', (data: Buffer) => {
       if (shouldDropResponse) destroyBoth()
       else if (pendingListener instanceof Promise) void pendingListener.then(() => forwardResponse(data))
       else forwardResponse(data)

@@ -9,6 +9,15 @@ Socket.prototype.setKeepAlive = function () {
   return this
 }
 
+// Wine runs Node.js 22, which lacks this method, and which rmqctl would refuse.
+for (const {prototype} of [Map, WeakMap])
+  prototype.getOrInsertComputed = function (key, compute) {
+    if (!this.has(key)) this.set(key, compute(key))
+    return this.get(key)
+  }
+if (/(run\.cjs|prepare\.js)$/.test(process.argv[1] ?? ''))
+  Object.defineProperty(process.versions, 'node', {value: '26.0.0'})
+
 if (require.main === module) {
   const env = {...process.env, NODE_OPTIONS: `--require ${JSON.stringify(__filename)}`}
   const {status, stdout, stderr, error} = spawnSync(process.argv[2], {shell: true, env, encoding: 'utf8'})

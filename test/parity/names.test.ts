@@ -140,7 +140,7 @@ describe.each(kinds)('adversarial names of $description', (kind) => {
       ![...refused, ...others].includes(name) &&
       !(remove && name.includes('\0')) &&
       !(define && name.startsWith('amq.'))
-    const names = generateAdversarialNames(count, kinds.indexOf(kind), isAllowed)
+    const names = await generateAdversarialNames(count, kinds.indexOf(kind), isAllowed)
     expect(names).toHaveLength(count)
 
     if (define) await callApi(broker, 'POST', '/definitions', define(names))

@@ -47,30 +47,36 @@ describe('the package, installed globally', () => {
     expect((await run('npx', argv, {env, cwd: directory})).stdout).toMatch(/^name\n/)
   })
 
-  for (const major of [20, 22, 24, 26]) {
-    it(`installs and runs the main commands on Node.js ${major}`, async () => {
-      await clearState(broker)
-      // This selects both Node.js and the npm that ships with it.
-      const PATH = [dirname(locateNodejs(major)), process.env.PATH].join(delimiter)
-      const prefix = join(directory, `node-${major}`)
-      const installArgs = ['install', '--global', '--engine-strict', '--no-audit', '--prefix', prefix, archive]
-      await run('npm', installArgs, {env: {...process.env, PATH}, cwd: directory})
-      const options = {env: {PATH, XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: broker.url}, cwd: directory}
-      const rmqctl = async (...args: string[]) => (await run(join(prefix, 'bin/rmqctl'), args, options)).stdout
-      const [vhost, user] = [`${namePrefix}_v`, `${namePrefix}_u`]
-
-      expect((await run('node', ['--version'], options)).stdout).toMatch(new RegExp(`^v${major}\\.`))
-      expect(await rmqctl('add_vhost', vhost)).toBe(`Adding vhost "${vhost}" ...\n`)
-      expect(await rmqctl('-q', 'add_user', user, 's3cret')).toBe('')
-      expect(await rmqctl('-q', 'set_permissions', '-p', vhost, user, '^a', '.*', '')).toBe('')
-      expect(await rmqctl('-q', 'list_permissions', '-p', vhost)).toBe(
-        `user\tconfigure\twrite\tread\n${user}\t^a\t.*\t\nguest\t.*\t.*\t.*\n`,
-      )
-      expect(await rmqctl('list_queues', '-p', vhost, '--formatter', 'json')).toBe('[\n]\n')
-      expect(await rmqctl('authenticate_user', '-q', user, 's3cret')).toBe('Success\n')
-      expect(await rmqctl('-s', 'list_users', '--formatter', 'csv')).toContain(`"${user}","[]"\n`)
-      expect(await rmqctl('delete_user', user)).toBe(`Deleting user "${user}" ...\n`)
-      await clearState(broker)
+  it.each(['bin/run.cjs', 'scripts/prepare.js'])('%s refuses Node.js 24 in one sentence', async (script) => {
+    await expect(run(locateNodejs(24), [join(root, script), 'list_vhosts', '--dry-run'])).rejects.toMatchObject({
+      code: 1,
+      stdout: '',
+      stderr: expect.stringMatching(/^rmqctl needs Node.js 26 or later, but this is v24\.[\d.]+\n$/),
     })
-  }
+  })
+
+  it('installs and runs the main commands on Node.js 26', async () => {
+    await clearState(broker)
+    // This selects both Node.js and the npm that ships with it.
+    const PATH = [dirname(locateNodejs(26)), process.env.PATH].join(delimiter)
+    const prefix = join(directory, 'strict')
+    const installArgs = ['install', '--global', '--engine-strict', '--no-audit', '--prefix', prefix, archive]
+    await run('npm', installArgs, {env: {...process.env, PATH}, cwd: directory})
+    const options = {env: {PATH, XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: broker.url}, cwd: directory}
+    const rmqctl = async (...args: string[]) => (await run(join(prefix, 'bin/rmqctl'), args, options)).stdout
+    const [vhost, user] = [`${namePrefix}_v`, `${namePrefix}_u`]
+
+    expect((await run('node', ['--version'], options)).stdout).toMatch(/^v26\./)
+    expect(await rmqctl('add_vhost', vhost)).toBe(`Adding vhost "${vhost}" ...\n`)
+    expect(await rmqctl('-q', 'add_user', user, 's3cret')).toBe('')
+    expect(await rmqctl('-q', 'set_permissions', '-p', vhost, user, '^a', '.*', '')).toBe('')
+    expect(await rmqctl('-q', 'list_permissions', '-p', vhost)).toBe(
+      `user\tconfigure\twrite\tread\n${user}\t^a\t.*\t\nguest\t.*\t.*\t.*\n`,
+    )
+    expect(await rmqctl('list_queues', '-p', vhost, '--formatter', 'json')).toBe('[\n]\n')
+    expect(await rmqctl('authenticate_user', '-q', user, 's3cret')).toBe('Success\n')
+    expect(await rmqctl('-s', 'list_users', '--formatter', 'csv')).toContain(`"${user}","[]"\n`)
+    expect(await rmqctl('delete_user', user)).toBe(`Deleting user "${user}" ...\n`)
+    await clearState(broker)
+  })
 })

@@ -9,7 +9,6 @@ import type {StartedBroker} from '../helpers/broker/index.js'
 import {CertificateAuthority, readPair} from '../helpers/certificates.js'
 import {startForwardProxy} from '../helpers/forward_proxy.js'
 import {startNode} from '../helpers/live/dedicated_brokers.js'
-import {locateNodejs} from '../helpers/nodejs.js'
 import {program} from '../helpers/paths.js'
 import {requireProgram} from '../helpers/programs.js'
 import {findUnusedPort, Servers} from '../helpers/servers.js'
@@ -50,8 +49,8 @@ const runWithStore = (argv: string[]) =>
 const trusted = {exitCode: 0, stdout: expect.stringContaining('guest')}
 const untrusted = {exitCode: 78, stderr: expect.stringMatching(/is not trusted .* --cacert/)}
 
-describe.each([20, 22, 24])('a private CA on Node.js %i', (major) => {
-  const rmqctl = (...args: string[]) => [locateNodejs(major), program, ...args]
+describe('a private CA', () => {
+  const rmqctl = (...args: string[]) => [process.execPath, program, ...args]
 
   it('is trusted only if it is in the system store', async () => {
     expect(await run(rmqctl('list_users'))).toMatchObject(untrusted)

@@ -6,7 +6,6 @@ import {promisify} from 'node:util'
 
 import {afterAll, expect, it} from 'vitest'
 import {broker} from '../helpers/live/shared_broker.js'
-import {locateNodejs} from '../helpers/nodejs.js'
 import {program} from '../helpers/paths.js'
 
 const home = mkdtempSync(join(tmpdir(), 'rmqctl-tiering-'))
@@ -20,10 +19,10 @@ writeFileSync(
   process.on('exit', () => console.error(tag === cachedDataVersionTag() ? 'same flags' : 'other flags'))`,
 )
 
-it.each([20, 22, 24, 26])('Node.js %i does not optimise the HTTP parser, and keeps its V8 flags', async (major) => {
+it('Node.js does not optimise the HTTP parser, and keeps its V8 flags', async () => {
   const args = ['--trace-wasm-compilation-times', '--require', hook, program, 'cluster_status']
   const env = {HOME: home, RMQCTL_URL: broker.url}
-  const {stdout, stderr} = await promisify(execFile)(locateNodejs(major), args, {env})
+  const {stdout, stderr} = await promisify(execFile)(process.execPath, args, {env})
   expect(stdout).toContain('using Liftoff')
   expect(stdout).not.toContain('using TurboFan')
   expect(stderr).toBe('same flags\n')

@@ -76,7 +76,7 @@ describe('--watch', () => {
       isUnavailable = true
       expect(await terminal.waitFor(/^no response since \d\d:\d\d:\d\d: /m)).toMatch(/^watch_00 /m)
       isUnavailable = false
-      for (let screen = 'no response'; screen.includes('no response'); ) screen = await terminal.waitFor(/^watch_00 /m)
+      for (let screen = 'no response'; screen.includes('no response');) screen = await terminal.waitFor(/^watch_00 /m)
       await terminal.press('C-c')
       await proxy.close()
     })

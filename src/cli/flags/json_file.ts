@@ -1,4 +1,3 @@
-import {getOrCompute} from '../../lib/collections.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {describeSyntaxError, parseUserJson} from '../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../lib/redact.js'
@@ -15,8 +14,8 @@ const textCache = new WeakMap<Io, Map<string, Promise<string>>>()
  */
 export async function readJsonText(io: Io, path: string): Promise<string> {
   if (path === '') throw new UsageError('@ requires a file name, or - for standard input')
-  const texts = getOrCompute(textCache, io.root, () => new Map())
-  const text = await getOrCompute(texts, path, () => readValidJson(io.root, path))
+  const texts = textCache.getOrInsertComputed(io.root, () => new Map())
+  const text = await texts.getOrInsertComputed(path, () => readValidJson(io.root, path))
   redactSecrets(text, '', (name, secret) => {
     io.redactor.add(name === userinfoSecretName ? secret.replace(/^[^:]*:?/, '') : secret)
     return ''

@@ -65,7 +65,7 @@ export function splitAlias(text: string): string[] | undefined {
   const argv: string[] = []
   let arg = ''
   let quote = ''
-  for (let rest = text.replace(/^ +/, ''); rest !== ''; ) {
+  for (let rest = text.replace(/^ +/, ''); rest !== '';) {
     const {character, isEscaped, length} = readCharacter(rest, quote)
     rest = rest.slice(length)
     if (isEscaped) arg += character

@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import type {ArgInput, FlagInput} from '@oclif/core/interfaces'
-import {getOrCompute, mapValues} from '../../lib/collections.js'
+import {mapValues} from '../../lib/collections.js'
 
 /** Defines a flag that may be repeated, with one value each time. */
 export const repeatable = (options: {helpValue: string; summary: string; exclusive?: string[]}) =>
@@ -237,7 +237,7 @@ const flagsWithoutTable = new WeakMap<object, FlagInput>()
 /** Returns all flags of a command, including the global ones. `tableFlags` are included only if `isTable`. */
 export function getFlagDefinitions(Class: Omit<CommandDefinition, 'args'>, isTable = true): FlagInput {
   const cache = isTable ? flagsWithTable : flagsWithoutTable
-  return getOrCompute(cache, Class, () => ({
+  return cache.getOrInsertComputed(Class, () => ({
     ...globalFlags,
     ...(isTable && tableFlags),
     ...Class.baseFlags,

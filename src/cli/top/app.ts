@@ -22,8 +22,7 @@ export class TopApp implements ScreenListener {
   #isClosed = false
   /** Whether the user has changed the view during the current refresh, so that another is needed. */
   #isStale = false
-  #quit = () => {}
-  #fail = (_error: Error) => {}
+  readonly #finished = Promise.withResolvers<void>()
   #snapshot: TopSnapshot
   #viewState: TopViewState
   readonly #options: TopAppOptions
@@ -37,15 +36,11 @@ export class TopApp implements ScreenListener {
 
   /** Shows the screen and refreshes it until the user quits. @throws LoginRefused (77) */
   async run(): Promise<void> {
-    const finished = new Promise<void>((resolve, reject) => {
-      this.#fail = reject
-      this.#quit = resolve
-    })
     this.#session.open()
     try {
       this.redraw()
       this.#scheduleRefresh()
-      await finished
+      await this.#finished.promise
     } finally {
       this.#isClosed = true
       clearTimeout(this.#timer)
@@ -56,7 +51,7 @@ export class TopApp implements ScreenListener {
   onKey(key: string): void {
     const nextState = applyKey(this.#viewState, key, this.#snapshot)
     if (!nextState) {
-      this.#quit()
+      this.#finished.resolve()
       return
     }
     const hasQueryChanged = (['vhost', 'filter', 'sort', 'isReversed', 'view'] as const).some(
@@ -70,7 +65,7 @@ export class TopApp implements ScreenListener {
   }
 
   onHangUp(): void {
-    this.#quit()
+    this.#finished.resolve()
   }
 
   redraw(): void {
@@ -100,7 +95,7 @@ export class TopApp implements ScreenListener {
       if (outage) this.#refreshStatus = {lastOutage: {from: outage.since, to: new Date()}}
       this.#followSelection()
     } catch (error) {
-      if (error instanceof LoginRefused) return this.#fail(error)
+      if (error instanceof LoginRefused) return this.#finished.reject(error)
       const since = this.#refreshStatus.outage?.since ?? new Date()
       this.#refreshStatus = {outage: {reason: (error as Error).message, since}}
     }

@@ -1,7 +1,6 @@
 import {ConfigError, ConnectionRefused, TimedOut, TooLarge, ToolError} from '../../lib/errors.js'
 import {pluralize, toClause} from '../../lib/text.js'
 import type {ConnectionLimits, ForwardProxy, Tunnel} from './options.js'
-import {describeUnreadableStore} from './secure_context.js'
 
 /** The state of a request at the time its connection failed. */
 export interface ConnectionErrorContext {
@@ -177,7 +176,7 @@ function translateTlsError(cause: SocketError, code: string, {url, label}: Conne
   if (/^ERR_SSL_(UNSUPPORTED_PROTOCOL|NO_|TLSV1_ALERT_PROTOCOL_VERSION)/.test(code))
     return unavailableError(cause, `${label} and rmqctl share no TLS version or cipher (${code})`)
   if (/CERT|SELF_SIGNED|UNABLE_TO_|^INVALID_CA|^INVALID_PURPOSE|^HOSTNAME_MISMATCH|PATH_LENGTH/.test(code)) {
-    const hint = `specify its CA with --cacert, or skip verification with --insecure${describeUnreadableStore()}.`
+    const hint = 'specify its CA with --cacert, or skip verification with --insecure.'
     return configError(cause, `${certificate} is not trusted (${code})`, hint)
   }
   return undefined

@@ -71,8 +71,7 @@ export class RateLimitQueue {
 
   async #takeTurn() {
     const previous = this.#lastTurn
-    let resolveTurn = (_hasFailed: boolean) => {}
-    const turn = new Promise<boolean>((resolve) => (resolveTurn = resolve))
+    const {promise: turn, resolve: resolveTurn} = Promise.withResolvers<boolean>()
     this.#lastTurn = turn
     const endTurn = (hasFailed: boolean) => {
       if (this.#lastTurn === turn) this.#lastTurn = undefined

@@ -168,7 +168,7 @@ function notManagementApiError(label: string, symptom: string): ToolError {
 /** Redirects are not followed, because the credentials would be sent to another server. */
 function redirectError(request: RequestLine, {url, label, status, header}: HttpResponse): ToolError {
   const location = header('location')
-  const target = URL.canParse(location, url) ? new URL(location, url).origin : 'nowhere'
+  const target = URL.parse(location, url)?.origin ?? 'nowhere'
   return unavailableError(
     `${label} redirected ${formatRequest(request)} to ${target} (${status}), which is not followed`,
     'use the URL of the management API itself, or --http-header if that is the login page of a gateway.',

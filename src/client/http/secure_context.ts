@@ -1,5 +1,4 @@
 import type {ConnectionOptions as NodeOptions, PeerCertificate, SecureContext} from 'node:tls'
-import {getOrCompute} from '../../lib/collections.js'
 import type {TlsOptions} from './options.js'
 
 type ConnectionOptions = Omit<TlsOptions, 'getPassphrase' | 'getSystemCa' | 'checkServerIdentity'> &
@@ -27,7 +26,7 @@ export function toConnectionOptions({
   const ca = getSystemCa()
   const {createSecureContext} = loadTlsModule()
   if (options.cert) return {...options, secureContext: createSecureContext({...options, ca})}
-  const secureContext = getOrCompute(cache, ca, () => createSecureContext({ca}))
+  const secureContext = cache.getOrInsertComputed(ca, () => createSecureContext({ca}))
   return {...options, secureContext}
 }
 
@@ -40,12 +39,4 @@ export function findNameMismatch(
   const {checkServerIdentity} = loadTlsModule()
   if (alternativeName && !checkServerIdentity(alternativeName, certificate)) return undefined
   return checkServerIdentity(host, certificate)
-}
-
-/** Returns a clause that advises upgrading Node.js if it cannot read the CAs of Windows or macOS, or else ''. */
-export function describeUnreadableStore(): string {
-  const {platform} = process
-  if ((platform !== 'win32' && platform !== 'darwin') || 'getCACertificates' in loadTlsModule()) return ''
-  const store = platform === 'win32' ? 'Windows certificate store' : 'macOS keychain'
-  return `; to trust the CAs of the ${store}, use Node.js 22.15 or later`
 }

@@ -1,4 +1,3 @@
-import {getOrCompute} from '../../lib/collections.js'
 import {HttpError, type ToolError} from '../../lib/errors.js'
 import {findUnsupportedError, listFeaturesOfPath, supports} from '../../model/capabilities.js'
 import type {Credentials} from './auth.js'
@@ -53,7 +52,7 @@ export class Sender {
   send(request: HttpRequest): Promise<HttpResponse> {
     const {cache} = this.#options
     if (request.method !== 'GET' || !cache?.paths.test(request.path)) return this.sendUncached(request)
-    const response = getOrCompute(cache.responses, request.path, () => this.sendUncached(request))
+    const response = cache.responses.getOrInsertComputed(request.path, () => this.sendUncached(request))
     response.catch(() => cache.responses.delete(request.path))
     return response
   }

@@ -15,6 +15,7 @@ export type SocketOptions = Pick<ServerOptions, 'tls' | 'connectMs'>
 /** Converts the connection limit, idle timeout and maximum response size to options for undici's `Pool`. */
 export const toPoolOptions = ({maxSockets, idleMs, maxResponseBytes}: ServerOptions) =>
   ({
+    allowH2: false,
     connections: maxSockets,
     headersTimeout: idleMs,
     bodyTimeout: idleMs,
@@ -24,6 +25,8 @@ export const toPoolOptions = ({maxSockets, idleMs, maxResponseBytes}: ServerOpti
 /** Converts the TLS options and the connect timeout to options for undici's `buildConnector`. */
 export const toSocketOptions = ({tls, connectMs}: SocketOptions): buildConnector.BuildOptions => ({
   ...toConnectionOptions(tls),
+  // The bundle has no HTTP/2, which undici would offer.
+  allowH2: false,
   timeout: connectMs,
   // By default, Node.js allows 250 ms for each address of a host, which is too short for a distant server.
   autoSelectFamilyAttemptTimeout: 1000,

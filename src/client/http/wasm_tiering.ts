@@ -1,10 +1,10 @@
-import {cachedDataVersionTag, setFlagsFromString} from 'node:v8'
+import {setFlagsFromString} from 'node:v8'
 
 /** V8 optimises a function after running about this many bytes of its code. The flag is a 32-bit integer. */
 const maxBudget = 2_000_000_000
 
-/** The defaults of Node.js 22 to 26, and of Node.js 20. V8 cannot report a flag's value, so each is tried in turn. */
-const defaultBudgets = [13_000_000, 1_800_000]
+/** V8 cannot report a flag's value. */
+const defaultBudget = 13_000_000
 
 const setBudget = (budget: number) => setFlagsFromString(`--wasm-tiering-budget=${budget}`)
 
@@ -19,14 +19,10 @@ const setBudget = (budget: number) => setFlagsFromString(`--wasm-tiering-budget=
  * @see https://v8.dev/blog/wasm-dynamic-tiering
  */
 export function withDelayedWasmTiering(compile: () => void): void {
-  const versionTag = cachedDataVersionTag()
   setBudget(maxBudget)
   try {
     compile()
   } finally {
-    for (const budget of defaultBudgets) {
-      setBudget(budget)
-      if (cachedDataVersionTag() === versionTag) break
-    }
+    setBudget(defaultBudget)
   }
 }

@@ -19,7 +19,7 @@ const defaultDeviceScope = 'openid offline_access'
 
 /** @throws ConfigError (78) unless the URL is HTTPS or loopback HTTP, without userinfo, a query or a fragment */
 export function parseIssuer({value, source, layer}: SourcedValue<string>): URL {
-  const url = URL.canParse(value) ? new URL(value) : undefined
+  const url = URL.parse(value)
   const isSecure = url?.protocol === 'https:' || (url?.protocol === 'http:' && isLoopback(url.hostname))
   if (url && isSecure && !url.username && !url.password && !url.search && !url.hash) return url
   throw layer.createError(`${source} must be an https:// URL without a user or a query, not ${stripUserinfo(value)}.`)

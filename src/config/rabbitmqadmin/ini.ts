@@ -1,5 +1,3 @@
-import {getOrCompute} from '../../lib/collections.js'
-
 /** A parsed INI file, with its options by section. The options of `DEFAULT` apply to all sections. */
 export type IniDocument = ReadonlyMap<string, ReadonlyMap<string, string>>
 
@@ -68,7 +66,7 @@ class IniParser {
   #startSection(name: string): void {
     if (this.sections.has(name) && name !== 'DEFAULT') throw new IniError(this.#lineNumber)
     this.#valueLines = undefined
-    this.#currentSection = getOrCompute(this.sections, name, () => new Map())
+    this.#currentSection = this.sections.getOrInsertComputed(name, () => new Map())
   }
 }
 

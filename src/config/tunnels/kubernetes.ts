@@ -6,7 +6,6 @@
 import {createHash} from 'node:crypto'
 import type {Credentials} from '../../client/http/auth.js'
 import type {Tunnel} from '../../client/http/options.js'
-import {getOrCompute} from '../../lib/collections.js'
 import {ConfigError, ToolError, UsageError} from '../../lib/errors.js'
 import {assertTrusted} from '../../lib/file_owners.js'
 import {stripUserinfo} from '../../lib/redact.js'
@@ -42,7 +41,7 @@ const currentContexts = new WeakMap<Io, Promise<string | undefined>>()
  * @throws ConfigError (78) if kubectl is not installed
  */
 export function readCurrentContext(context: Context, source: string, timeout?: number): Promise<string | undefined> {
-  return getOrCompute(currentContexts, context.io.root, async () => {
+  return currentContexts.getOrInsertComputed(context.io.root, async () => {
     const options = {
       args: ['config', 'view', '--output=jsonpath={.current-context}'],
       purpose: 'read its configuration',

@@ -1,4 +1,3 @@
-import {getOrCompute} from '../../lib/collections.js'
 import {isObject, type JsonObject, omitUndefined, toCanonicalJson} from '../../lib/json.js'
 import {maxOf} from '../../lib/numbers.js'
 import {type Messages, matchBinding} from '../binding_match.js'
@@ -59,7 +58,7 @@ export function findLostRoute(from: Outlet, to: Outlet, contents: readonly Messa
     const findEarlier = (target: string) => to.findHazards(target).filter(({delayMs = 0}) => delayMs < requiredMs)
     const results = new Map<string, boolean>()
     const keeps = (target: string) =>
-      newTargets.has(target) && getOrCompute(results, target, () => findEarlier(target).length === 0)
+      newTargets.has(target) && results.getOrInsertComputed(target, () => findEarlier(target).length === 0)
     if (rank(to, messages, keeps) >= requiredRank) return []
     const wasLimited = lostTargets.every((target) => findEarliestMs(from.findHazards(target)) === 0)
     return [...newTargets].flatMap((target) =>

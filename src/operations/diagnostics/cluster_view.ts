@@ -1,5 +1,5 @@
 import type {Connection} from '../../client/api/connections/index.js'
-import {getOrCompute, groupBy} from '../../lib/collections.js'
+import {groupBy} from '../../lib/collections.js'
 import type {ClientApplication} from '../../model/application.js'
 import {describeMissing, supports} from '../../model/capabilities.js'
 import type {DeadLetterRoute} from '../../model/dead_letters.js'
@@ -116,7 +116,7 @@ export class ClusterView {
 
   /** Selects the items of a virtual host from a list of the snapshot, in constant time after the first call. */
   inVhost<T extends {vhost: string}>(items: readonly T[], vhost: string): T[] {
-    return (getOrCompute(this.#groups, items, () => groupBy(items, (item) => item.vhost)).get(vhost) ?? []) as T[]
+    return (this.#groups.getOrInsertComputed(items, () => groupBy(items, (item) => item.vhost)).get(vhost) ?? []) as T[]
   }
 
   /**
@@ -124,7 +124,7 @@ export class ClusterView {
    * `effective_policy_definition` if present, because the user may not be allowed to list policies.
    */
   state(vhost: string): VhostState {
-    return getOrCompute(this.#states, vhost, () => {
+    return this.#states.getOrInsertComputed(vhost, () => {
       const {exchanges, bindings, version} = this.snapshot
       const queues = [...new Set([...this.inVhost(this.snapshot.queues, vhost), ...this.inVhost(this.queues, vhost)])]
       const downQueues = queues.filter((queue) => queue.type === 'classic' && !isAvailable(queue))
@@ -164,7 +164,7 @@ export class ClusterView {
   }
 
   policyRules(vhost: string): PolicyRules {
-    return getOrCompute(this.#policies, vhost, () => {
+    return this.#policies.getOrInsertComputed(vhost, () => {
       const {policies, operatorPolicies, version} = this.snapshot
       const isInVhost = (policy: {vhost: string}) => policy.vhost === vhost
       return {policies: policies.filter(isInVhost), operatorPolicies: operatorPolicies.filter(isInVhost), version}

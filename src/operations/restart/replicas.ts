@@ -2,7 +2,6 @@ import * as mirrors from '../../client/api/queues/mirrors.js'
 import * as quorumStatus from '../../client/api/queues/quorum_status.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
-import {getOrCompute} from '../../lib/collections.js'
 import {concurrency, consumeConcurrently} from '../../lib/parallel.js'
 import {formatList, pluralize} from '../../lib/text.js'
 import {supports} from '../../model/capabilities.js'
@@ -134,7 +133,7 @@ export class ReplicaMonitor {
     if (!leader) return `${formatQueueName(queue)} has no leader`
     const leaderIndex = leader['Last Written']
     if (typeof leaderIndex !== 'number') return `${formatQueueName(queue)} does not report the log index of its leader`
-    const target = getOrCompute(this.#targets, keyOf(queue), () => leaderIndex)
+    const target = this.#targets.getOrInsertComputed(keyOf(queue), () => leaderIndex)
     for (const {'Node Name': name, 'Raft State': state, 'Last Written': written, Membership: membership} of replicas) {
       const node = String(name)
       if (!nodeNames.includes(node) || !this.#isRelevant(node)) continue

@@ -13,7 +13,7 @@ import * as queues from '../../client/api/queues/index.js'
 import {getStatistics} from '../../client/api/queues/statistics.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {getOrCompute, groupBy} from '../../lib/collections.js'
+import {groupBy} from '../../lib/collections.js'
 import {mapConcurrently} from '../../lib/parallel.js'
 import type {ClientApplication} from '../../model/application.js'
 import {supports} from '../../model/capabilities.js'
@@ -60,7 +60,7 @@ export function groupByApplication(connections: readonly Connection[]): ClientAp
       host: connection.peer_host ?? '',
     }
     const key = JSON.stringify(application)
-    getOrCompute(applications, key, () => ({...application, connections: []})).connections.push(connection.name)
+    applications.getOrInsertComputed(key, () => ({...application, connections: []})).connections.push(connection.name)
   }
   return [...applications.values()]
 }
@@ -96,7 +96,7 @@ async function listConsumersByQueue(client: HttpClient, vhost: string): Promise<
   for (const {queue, channel_details, exclusive} of await withAmqp10Owners(client, vhost, listed)) {
     const {user = '', name, connection_name: connection = name} = channel_details
     if (!isRealUser(user)) continue
-    getOrCompute(clientsByQueue, queue.name, () => []).push({user, connection, consumer: {exclusive}})
+    clientsByQueue.getOrInsertComputed(queue.name, () => []).push({user, connection, consumer: {exclusive}})
   }
   return clientsByQueue
 }

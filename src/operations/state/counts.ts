@@ -8,7 +8,7 @@ import {statisticsDelayMs} from '../../client/data_sources.js'
 import {cachePerClient} from '../../client/http/cache.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
-import {getOrCompute, groupBy} from '../../lib/collections.js'
+import {groupBy} from '../../lib/collections.js'
 import {InvalidName, ignoreError, ToolError, UnsupportedFeature} from '../../lib/errors.js'
 import {mapConcurrently} from '../../lib/parallel.js'
 import {poll} from '../../lib/poll.js'
@@ -162,7 +162,7 @@ class CountWatcher {
 
   #record(queue: ResourceRef, count: Count): void {
     const isExpected = count !== 0 && count === this.#pending.get(queue)?.expected
-    if (isExpected || count !== getOrCompute(this.#firstCounts, queue, () => count)) this.#pending.delete(queue)
+    if (isExpected || count !== this.#firstCounts.getOrInsertComputed(queue, () => count)) this.#pending.delete(queue)
   }
 }
 

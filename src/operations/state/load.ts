@@ -133,7 +133,7 @@ async function loadNamed(
     for (const {destination, destination_type: type} of outgoing) wanted[type].add(destination)
     wanted.exchange.add(toState().routing.findAlternateExchange(name) ?? '')
   }
-  for (let isComplete = false; !isComplete; ) {
+  for (let isComplete = false; !isComplete;) {
     if (wanted.queue.size + wanted.exchange.size - initial.facts.queues.size > maxNamedObjects) return undefined
     const loads = [
       ...[...wanted.queue].filter((name) => !visitedQueues.has(name)).map(loadQueue),

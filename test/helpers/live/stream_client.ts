@@ -31,7 +31,7 @@ export class StreamClient {
   readonly #pending: {key: number; resolve: (frame: Buffer) => void}[] = []
 
   private constructor(private readonly socket: Socket) {
-    socket.on('error', () => {}).on('data', (chunk) => this.#onData(chunk))
+    socket.on('error', () => {}).on('data', (chunk: Buffer) => this.#onData(chunk))
   }
 
   static async open(port: number, vhost: string, username = 'guest', password = 'guest'): Promise<StreamClient> {

@@ -75,7 +75,7 @@ describe('an administrator without an entry', () => {
     await send('PUT', `/parameters/federation-upstream/${segment}/up`, {value: {uri: 'amqp://127.0.0.1:1'}})
     await send('PUT', `/policies/${segment}/federate`, {pattern: '^q$', definition: {'federation-upstream': 'up'}})
     await expect
-      .poll(runDoctor, {timeout: 30_000})
+      .poll(() => runDoctor(), {timeout: 30_000})
       .toMatchObject({exitCode: 69, findings: [{rule: 'federation-link-down'}]})
   })
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {afterAll, describe, expect, it} from 'vitest'
 
 import {callApi} from '../../helpers/broker/api.js'
@@ -135,7 +135,7 @@ async function expectToPassAgain() {
 describe('any definitions', {timeout: 60_000 + numRuns * 10_000}, () => {
   it('are applied completely if they pass diff, with or without rabbit_version', async () => {
     const outcomes = new Set<boolean>()
-    const property = fc.asyncProperty(definitions, fc.boolean(), async (lists, hasVersion) => {
+    const property = fc.property(definitions, fc.boolean(), async (lists, hasVersion) => {
       await reset()
       const file = write({...(hasVersion && {rabbit_version: '3.8.9'}), ...lists})
       const diff = await rmqctl('diff', file)
@@ -152,7 +152,7 @@ describe('any definitions', {timeout: 60_000 + numRuns * 10_000}, () => {
 
   it('that the broker imports pass again, in an export and in a dump, and the export can be applied anew', async () => {
     let importCount = 0
-    const property = fc.asyncProperty(definitions, async (lists) => {
+    const property = fc.property(definitions, async (lists) => {
       await reset()
       if ((await callApi(broker, 'POST', '/definitions', lists)).status >= 300) return
       // --vhost refuses a shovel into another virtual host.

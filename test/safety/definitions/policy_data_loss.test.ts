@@ -3,7 +3,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type ChannelModel, type ConfirmChannel} from 'amqplib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 import {callApi} from '../../helpers/broker/api.js'
 import {drainQueue} from '../../helpers/live/queue_messages.js'
@@ -360,7 +360,7 @@ describe('apply without --allow-data-loss', () => {
     const seed = Number(process.env.RMQCTL_TEST_SEED ?? 9)
     const numRuns = Number(process.env.RMQCTL_TEST_RUNS ?? 10)
     await fc.assert(
-      fc.asyncProperty(queues, policies, policies, async (queueArguments, all, after) => {
+      fc.property(queues, policies, policies, async (queueArguments, all, after) => {
         // These would delete queues before the test begins.
         const before = all.filter(({definition}) => !('expires' in definition && definition.expires === 200))
         await begin()

@@ -1,7 +1,7 @@
 import {mkdirSync, mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {afterAll, describe, expect, it} from 'vitest'
 
 import {callApi} from '../../helpers/broker/api.js'
@@ -168,7 +168,7 @@ describe('any two topologies', () => {
     const seed = Number(process.env.RMQCTL_TEST_SEED ?? 7)
     const numRuns = Number(process.env.RMQCTL_TEST_RUNS ?? 6)
     await fc.assert(
-      fc.asyncProperty(topology, topology, async (one, other) => {
+      fc.property(topology, topology, async (one, other) => {
         const [first, second, undo] = [
           writeDirectory('a', one),
           writeDirectory('b', other),

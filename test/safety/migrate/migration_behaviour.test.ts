@@ -1,5 +1,5 @@
 import amqp from 'amqplib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {describe, expect, it} from 'vitest'
 import type {Broker} from '../../helpers/broker/index.js'
 import {blue, configPath, green, runMigrate, useClusters} from '../../helpers/live/migration_clusters.js'
@@ -70,7 +70,7 @@ describe('with random policies, operator policies and arguments', {timeout: 900_
     ['migrate', () => green, migrate()],
   ] as const)('%s changes only what its plan lists', async ([, getTarget, args]) => {
     const seed = Number(process.env.RMQCTL_TEST_SEED ?? 1)
-    const samples = fc.sample(topology, {seed, numRuns: process.env.RMQCTL_TEST_FULL ? 60 : 15})
+    const samples = await fc.sample(topology, {seed, numRuns: process.env.RMQCTL_TEST_FULL ? 60 : 15})
     for (const [index, sample] of samples.entries()) await build(`v${index}`, sample)
     const before = await Promise.all(samples.map((_, index) => observeQueues(blue, `v${index}`)))
 

@@ -1,5 +1,5 @@
 import {randomUUID} from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {afterAll, describe, expect, it} from 'vitest'
 import {HttpClient} from '../../../src/client/http/client.js'
 import {isExempt} from '../../../src/model/risks/exemptions.js'
@@ -72,7 +72,7 @@ describe.concurrent('the risk model', () => {
   })
 
   it('misses no loss, and is right about every certain loss', {timeout: 300_000 + numRuns * 3000}, async () => {
-    const cases = fc.sample(scenario, {seed, numRuns, unbiased: true}).entries()
+    const cases = (await fc.sample(fc.noBias(scenario), {seed, numRuns})).entries()
     const counts: Record<string, number> = {}
     const failures: string[] = []
     async function work() {

@@ -1,5 +1,5 @@
 import amqp, {type ConfirmChannel} from 'amqplib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {afterAll, describe, expect, it} from 'vitest'
 import {fetchRouting, fetchTopology} from '../../../src/client/api/bindings/topology.js'
 import {listInVhost} from '../../../src/client/api/policies/index.js'
@@ -182,7 +182,7 @@ describe('the routing model', () => {
 
     try {
       await fc.assert(
-        fc.asyncProperty(scenario, async (setup) => {
+        fc.property(scenario, async (setup) => {
           const channel = await connection.createConfirmChannel()
           await declare(channel, setup)
           await check(channel, setup).finally(() => remove(channel))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type {JsonObject} from '../../../src/lib/json.js'
 import type {Policy} from '../../../src/model/policy.js'
 

@@ -121,7 +121,7 @@ export class Testbed {
     await this.publish({exchange: '', key: name}, id)
     // Only quorum queues count deliveries.
     const deliveries = requeue && this.#types.get(name) === 'quorum' ? maxRequeues : 1
-    for (let count = 0; count < deliveries && this.snapshot.queues[name]?.ready; ) {
+    for (let count = 0; count < deliveries && this.snapshot.queues[name]?.ready;) {
       const message = await this.#channel.get(name)
       if (message) {
         this.#channel.reject(message, requeue)

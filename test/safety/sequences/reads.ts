@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {type ResourceName, selectFields} from '../../../src/client/data_sources.js'
 import {hasStaleCounts, totalFields} from '../../../src/model/queue_counts.js'
 import type {Read} from './broker_pair.js'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {expect, it} from 'vitest'
 
 import {startNode} from '../../helpers/live/dedicated_brokers.js'
@@ -17,12 +17,12 @@ it('random sequences of commands and AMQP actions have the results of rabbitmqct
     return node
   }
   const brokerPair = new BrokerPair(await start(), await start())
-  const property = fc.asyncProperty(fc.commands(steps, {maxCommands: 150, size: 'max'}), (sequence) =>
+  const property = fc.property(fc.commands(steps, {maxCommands: 150, size: 'max'}), (sequence) =>
     fc.asyncModelRun(async () => ({model: await reset(brokerPair), real: brokerPair}), sequence),
   )
   // A stale read does not recur reliably, so a failure is not shrunk.
   for (let seed = firstSeed; brokerPair.counts.steps < minStepCount; seed++) {
-    await fc.assert(property, {seed, numRuns: 1, unbiased: true, endOnFailure: true})
+    await fc.assert(property, {seed, numRuns: 1, plugins: [fc.unbiased()], endOnFailure: true})
     console.log(
       `Seeds ${firstSeed} to ${seed}: ${brokerPair.counts.steps} steps, ${brokerPair.counts.waits} with wait_for_statistics`,
     )

@@ -1,5 +1,5 @@
 import type {ConfirmChannel} from 'amqplib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {expect} from 'vitest'
 import {hasStaleCounts} from '../../../src/model/queue_counts.js'
 

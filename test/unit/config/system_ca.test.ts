@@ -3,7 +3,6 @@ import {join} from 'node:path'
 import tls from 'node:tls'
 
 import {afterAll, describe, expect, it, onTestFinished} from 'vitest'
-import {describeUnreadableStore} from '../../../src/client/http/secure_context.js'
 import {readSystemCa} from '../../../src/config/system_ca.js'
 import {CertificateAuthority, readPair} from '../../helpers/certificates.js'
 import {brokerHeaders} from '../../helpers/connections.js'
@@ -54,12 +53,5 @@ describe.each(['win32', 'darwin'])('on %s', (platform) => {
     stubProperty(tls, 'getCACertificates', () => [pem])
     const certificates = readSystemCa({SSL_CERT_DIR: join(ca.directory, platform)})
     expect(certificates).toEqual(expect.arrayContaining([pem, ...tls.rootCertificates]))
-    expect(describeUnreadableStore()).toBe('')
-  })
-
-  it('names the Node.js version that can read the native store', () => {
-    stubProperty(process, 'platform', platform)
-    stubProperty(tls, 'getCACertificates')
-    expect(describeUnreadableStore()).toContain('use Node.js 22.15 or later')
   })
 })

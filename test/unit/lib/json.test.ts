@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {describe, expect, it} from 'vitest'
 
 import {Float} from '../../../src/lib/float.js'
@@ -63,6 +63,6 @@ describe('a large text', () => {
       const text = `{"rate":0.0,"items":[${items.join(', ')}]}`
       expect(await parse(text + padding)).toStrictEqual(await parse(text))
     }
-    await fc.assert(fc.asyncProperty(values, isParsedAlike), {seed: 1, numRuns: 50})
+    await fc.assert(fc.property(values, isParsedAlike), {seed: 1, numRuns: 50})
   })
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {describe, expect, it} from 'vitest'
 import {Routing} from '../../../src/model/routing.js'
 import {includesPattern, matchesKey, overlapsPattern, TopicTrie, toWords} from '../../../src/model/topics.js'
@@ -8,14 +8,14 @@ describe('TopicTrie', () => {
     .array(fc.constantFrom('a', 'b', '', '*', '#'), {maxLength: 11, size: 'max'})
     .map((words) => words.join('.'))
 
-  it('finds every key that overlaps a pattern', () => {
+  it('finds every key that overlaps a pattern', async () => {
     const findsAll = (stored: string[], pattern: string) => {
       const trie = new TopicTrie<string>()
       for (const key of stored) trie.add(key, key)
       const overlapping = stored.filter((key) => overlapsPattern(toWords(key), toWords(pattern)))
       expect(trie.findCandidates(pattern)).toEqual(expect.arrayContaining(overlapping))
     }
-    fc.assert(fc.property(fc.array(keys), keys, findsAll), {seed: 1, numRuns: 2000})
+    await fc.assert(fc.property(fc.array(keys), keys, findsAll), {seed: 1, numRuns: 2000})
   })
 })
 

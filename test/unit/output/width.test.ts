@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {describe, expect, it} from 'vitest'
 
 import {truncateCells} from '../../../src/output/layout.js'
@@ -11,8 +11,8 @@ const texts = fc.oneof(
   fc.string({unit: 'grapheme'}).map((text) => text.replace(/\p{Cc}/gu, '')),
 )
 
-it('truncated text is never wider than its column', () => {
-  fc.assert(
+it('truncated text is never wider than its column', async () => {
+  await fc.assert(
     fc.property(fc.array(texts), fc.integer({min: 1, max: 20}), fc.boolean(), (ends, width, keepsEnd) => {
       const cells = ends.flatMap((end) => [end, `a common beginning ${end} and a common end`])
       const truncated = [
@@ -35,12 +35,12 @@ describe('truncated cells', () => {
     expect(truncateCells(names, 20, '…', true)).toEqual(['orders…eu.inv…-queue', 'orders…us.inv…-queue'])
   })
 
-  it('stay distinct wherever they differ', () => {
+  it('stay distinct wherever they differ', async () => {
     const words = 'orders fulfilment europe invoices high priority retry queue'.split(' ')
     const toName = (changed: number[]) =>
       words.map((word, index) => word + (changed.includes(index) ? '2' : '1')).join('.')
     const position = fc.nat(words.length - 1)
-    fc.assert(
+    await fc.assert(
       fc.property(position, position, fc.integer({min: 14, max: 50}), fc.boolean(), (one, other, width, keepsEnd) => {
         const names = [[], [one], [other], [one, other]].map(toName)
         expect(new Set(truncateCells(names, width, '…', keepsEnd)).size).toBe(new Set(names).size)
@@ -49,9 +49,9 @@ describe('truncated cells', () => {
   })
 })
 
-it('wrapped text loses nothing but whitespace', () => {
+it('wrapped text loses nothing but whitespace', async () => {
   const visible = (text: string) => text.replace(/\s/g, '')
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => {
       expect(visible(wrapText(text, 5).join(''))).toBe(visible(text))
     }),

@@ -53,9 +53,12 @@ describe('the packages in the bundle', () => {
     expect(licenses).toContain('@cfworker/json-schema contains code from Ajv (MIT)')
   })
 
-  it.each(['undici/lib/web/fetch/LICENSE', 'rolldown/LICENSE'])('come with the copyright notice in %s', (file) => {
-    expect(licenses).toContain(/^Copyright .*/m.exec(read(`node_modules/${file}`))?.[0])
-  })
+  it.each(['undici/lib/web/fetch/LICENSE', 'rolldown/LICENSE', '@cfworker/json-schema/src/UNICODE-LICENSE.txt'])(
+    'come with the copyright notice in %s',
+    (file) => {
+      expect(licenses).toContain(/^Copyright .*/m.exec(read(`node_modules/${file}`))?.[0])
+    },
+  )
 
   it('fail the build if one has no licence text', () => {
     const project = mkdtempSync(join(tmpdir(), 'rmqctl-licenses-'))

@@ -1,4 +1,4 @@
-import {getOrCompute, groupBy} from '../../../lib/collections.js'
+import {groupBy} from '../../../lib/collections.js'
 import {atom, binaryTerm, type Row} from '../../../lib/erlang/term.js'
 import {exitCodes, ToolError, toExitName} from '../../../lib/errors.js'
 import {posixJoin} from '../../../lib/shell_quote.js'
@@ -53,7 +53,7 @@ export class BatchPrinter {
     const {line, capture, exitCode, isChange, outcome} = job
     if (!this.isBrief || !isChange || outcome !== 'done') this.#out.push(capture.bytes)
     const hasError = outcome === 'failed' && capture.stderr !== ''
-    const first = hasError ? getOrCompute(this.#firstFailures, capture.stderr, () => line) : line
+    const first = hasError ? this.#firstFailures.getOrInsertComputed(capture.stderr, () => line) : line
     if (capture.stderr && first === line) this.#writeError(foldFor(this.io.stderr, capture.stderr))
     const cause = first === line ? '' : ` and the error of line ${first}`
     if (outcome === 'failed')

@@ -1,5 +1,4 @@
 import {clock} from '../../../lib/clock.js'
-import {getOrCompute} from '../../../lib/collections.js'
 import {HttpError, ignoreError, isForbidden, ToolError} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import type {Access, AccessOptions, AccessProvider, HttpClient} from '../../http/client.js'
@@ -54,7 +53,7 @@ export class TemporaryPermissions implements AccessProvider {
       client,
       crashing.filter(({vhost}) => !this.#settled.has(vhost)),
     )
-    for (let repetitions = 0; ; ) {
+    for (let repetitions = 0; ;) {
       await this.#host.shutdown.stopIfTerminating()
       try {
         const response = await send()
@@ -80,7 +79,7 @@ export class TemporaryPermissions implements AccessProvider {
       if (user === undefined || !isAddressable(vhost) || this.#isClosed) return 'unavailable'
       this.#used.set(vhost, client)
       this.#removeHook ??= this.#host.shutdown.addFinalHook(() => this.#release(this.#entries))
-      const entry = getOrCompute(this.#entries, vhost, () => new TemporaryEntry(vhost, user))
+      const entry = this.#entries.getOrInsertComputed(vhost, () => new TemporaryEntry(vhost, user))
       const id = await entry.hold(this.#detach(client, Math.min(client.remainingMs, maxWaitMs) / 1000), rights, mustOwn)
       return id === undefined ? 'lasting' : {id}
     } catch (error) {

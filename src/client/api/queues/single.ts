@@ -1,4 +1,3 @@
-import {getOrCompute} from '../../../lib/collections.js'
 import {ignoreStatus, NoResponse, onStatus} from '../../../lib/errors.js'
 import type {Queue} from '../../../model/queue.js'
 import {availabilityFields, completeMqttQos0Queue, countOf, hasStaleCounts} from '../../../model/queue_counts.js'
@@ -45,7 +44,7 @@ export async function queryQueue(
   const request = (sender: HttpClient, query: object) =>
     sender.get<Queue>(path`/queues/${vhost}/${name}`, {columns, ...query}).then(normalizeQueue, ignoreStatus(404))
   const withState = (state: string, queue?: Queue) => ({...queue, vhost, name, state}) as Queue
-  const unresponsive = getOrCompute(unresponsiveQueues, client.unguarded, () => new Set())
+  const unresponsive = unresponsiveQueues.getOrInsertComputed(client.unguarded, () => new Set())
   const key = keyOf({vhost, name})
   const sender = client.withResponseTimeout(unresponsive.has(key) ? Math.min(timeoutMs, recheckTimeoutMs) : timeoutMs)
   try {

@@ -11,7 +11,7 @@ import {isNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {AlreadyApplied} from '../../../client/http/guards.js'
 import {clock} from '../../../lib/clock.js'
-import {getOrCompute, groupBy} from '../../../lib/collections.js'
+import {groupBy} from '../../../lib/collections.js'
 import {HttpError, ignoreError, isDataError, isTransient, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {consumeConcurrently, prefetch} from '../../../lib/parallel.js'
@@ -149,7 +149,7 @@ async function writeWithoutImport(
   if ((await selectBindingsToImport(client, bindings).catch(ignoreError(ToolError)))?.length !== 0) return
   const vhosts = new Set(execution.changes.filter(({kind}) => kind.isImportable).map(vhostNameOf))
   const fetchGrants = () => permissions.findOwn(client, [...vhosts]).catch(ignoreError(ToolError))
-  const grants = await getOrCompute(ownGrants, execution, fetchGrants)
+  const grants = await ownGrants.getOrInsertComputed(execution, fetchGrants)
   // The permissions of a user of another backend are unknown, so the broker decides.
   const permitted = changes.filter(({item}) => grants?.some((grant) => grant.vhost === item.vhost) ?? true)
   const write = async (change: Change) => {

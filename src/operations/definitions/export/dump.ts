@@ -86,7 +86,7 @@ function selectUserDefined(allItems: readonly DefinitionItem[]): DefinitionItem[
     lastingKeys.has(toKey(end)) || (end.kind === exchange && exchange.isBuiltIn?.(end.item))
   // An auto-delete exchange lasts as long as any destination of its bindings, which may be another such exchange.
   const autoDeleteRoutes = bindings.map(listEnds).filter(([source]) => autoDeleteKeys.has(toKey(source)))
-  for (let knownCount = -1; knownCount < lastingKeys.size; ) {
+  for (let knownCount = -1; knownCount < lastingKeys.size;) {
     knownCount = lastingKeys.size
     for (const [source, destination] of autoDeleteRoutes) if (isLasting(destination)) lastingKeys.add(toKey(source))
   }

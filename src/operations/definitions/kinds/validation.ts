@@ -1,6 +1,6 @@
-import {format, type OutputUnit, type Schema, Validator} from '@cfworker/json-schema'
+import {type OutputUnit, type Schema, type SchemaObject, Validator} from '@cfworker/json-schema'
 import {parseMaxAgeMs} from '../../../client/api/streams/arguments.js'
-import {getOrCompute} from '../../../lib/collections.js'
+import {mapValues} from '../../../lib/collections.js'
 import {isObject, type Json} from '../../../lib/json.js'
 import {isValidBytePattern} from '../../../model/byte_pattern.js'
 import type {DocumentPath} from './values.js'
@@ -18,7 +18,7 @@ const formats: Readonly<Record<string, {isValid: (text: string) => boolean; mess
     message: 'is not a hash from hash_password: for a plaintext password, use the password field',
   },
 }
-for (const [name, {isValid}] of Object.entries(formats)) format[name] = isValid
+const options = {defaultDraft: '7', shortCircuit: false, formats: mapValues(formats, ({isValid}) => isValid)} as const
 
 export interface SchemaViolation {
   path: DocumentPath
@@ -36,9 +36,12 @@ const validators = new WeakMap<object, Validator>()
  * @param isPatch whether required fields may be missing and fields may be `null`
  */
 export function validate(schema: object, value: Json, isPatch = false): SchemaViolation[] {
-  const validator = getOrCompute(validators, schema, () => new Validator(schema as Schema, '7', false))
-  return validator.validate(toValidatorInput(value, isPatch)).errors.flatMap((error) => {
-    const message = isPatch && error.keyword === 'required' ? undefined : describeValidationError(error)
+  const validator = validators.getOrInsertComputed(schema, () => new Validator(schema as Schema, options))
+  const input = toValidatorInput(value, isPatch)
+  // This is faster, because it tracks no locations.
+  if (validator.is(input)) return []
+  return validator.validate(input).errors.flatMap((error) => {
+    const message = isPatch && error.keyword === 'required' ? undefined : describeValidationError(error, validator)
     return message === undefined ? [] : {path: toDocumentPath(error), keyword: error.keyword, message}
   })
 }
@@ -60,6 +63,13 @@ const toDocumentPath = ({instanceLocation}: OutputUnit): DocumentPath =>
     .map((segment) => decodeURIComponent(segment).replaceAll('~1', '/').replaceAll('~0', '~'))
     .map((segment) => (/^\d+$/.test(segment) ? Number(segment) : segment))
 
+/** Returns the subschema that has a keyword, such as `#/items/$ref/properties/overflow/enum`. */
+function findSubschema(validator: Validator, keywordLocation: string): SchemaObject {
+  const resolve = (pointer: string) => validator.resolve(pointer) as SchemaObject
+  const paths = keywordLocation.replace(/\/\w+$/, '').split('/$ref')
+  return resolve(paths.reduce((pointer, path) => `${resolve(pointer).$ref}${path}`))
+}
+
 const typeDescriptions: Readonly<Record<string, string>> = {
   array: 'a list',
   boolean: 'true or false',
@@ -70,18 +80,20 @@ const typeDescriptions: Readonly<Record<string, string>> = {
 }
 
 /** Rewords a schema error, such as `must be a list`. Returns `undefined` for an error that only wraps a nested error. */
-function describeValidationError({keyword, error}: OutputUnit): string | undefined {
+function describeValidationError(
+  {keyword, keywordLocation, params = {}}: OutputUnit,
+  validator: Validator,
+): string | undefined {
   if (keyword === 'type') {
-    const [, type = ''] = /"(\w+)"/.exec(error.slice(error.indexOf('Expected'))) ?? []
-    const cure = type === 'string' && /^Instance type "(number|boolean|null)"/.test(error) ? ': put it in quotes' : ''
-    return `must be ${typeDescriptions[type]}${cure}`
+    const [type = ''] = [params.expectedType].flat()
+    const isScalar = params.actualType !== 'array' && params.actualType !== 'object'
+    return `must be ${typeDescriptions[type]}${type === 'string' && isScalar ? ': put it in quotes' : ''}`
   }
-  if (keyword === 'enum')
-    return `must be one of ${(JSON.parse(error.slice(error.indexOf('['), -1)) as unknown[]).join(', ')}`
-  if (keyword === 'format') return formats[/"(.+)"/.exec(error)?.[1] ?? '']?.message
-  if (keyword === 'minimum' || keyword === 'maximum')
-    return `must be ${keyword === 'minimum' ? 'at least' : 'at most'} ${/\d+(?=\.$)/.exec(error)}`
+  if (keyword === 'enum') return `must be one of ${findSubschema(validator, keywordLocation).enum?.join(', ')}`
+  if (keyword === 'format') return formats[params.format ?? '']?.message
+  if (keyword === 'minimum') return `must be at least ${params.limit}`
+  if (keyword === 'maximum') return `must be at most ${params.limit}`
   if (keyword === 'minLength') return 'must not be empty'
-  if (keyword === 'required') return `has no ${/"(.+)"/.exec(error)?.[1]}`
+  if (keyword === 'required') return `has no ${params.missingProperty}`
   return keyword === 'false' ? 'is unknown' : undefined
 }

@@ -3,7 +3,6 @@ import * as queues from '../../../client/api/queues/index.js'
 import {listNamed} from '../../../client/api/queues/listing.js'
 import {maxNamedObjects} from '../../../client/api/queues/single.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {getOrCompute} from '../../../lib/collections.js'
 import {InvalidName, ignoreError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {compileBytePatterns} from '../../../model/byte_pattern.js'
@@ -119,7 +118,7 @@ function groupByDeadLetterRoute(state: VhostState): SharedRoute[] {
         sources: new Set<string>(),
         targets: new Set(reachesAll ? names : state.findReceivers(exchange, {routingKey})),
       })
-      getOrCompute(routes, JSON.stringify([exchange, routingKey]), createRoute).sources.add(name)
+      routes.getOrInsertComputed(JSON.stringify([exchange, routingKey]), createRoute).sources.add(name)
     }
   return [...routes.values()]
 }

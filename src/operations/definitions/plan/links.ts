@@ -2,7 +2,6 @@ import {isDeepStrictEqual} from 'node:util'
 import {maxNamedObjects} from '../../../client/api/queues/single.js'
 import {VhostNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {getOrCompute} from '../../../lib/collections.js'
 import {ignoreError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import type {Risk} from '../../../model/risks/risk.js'
@@ -37,7 +36,7 @@ export async function fetchLinkRisks(
     return state ? withoutTemporaryPolicies(state) : predictNewVhost(client, vhost)
   }
   const loadPart: Loader = (vhost, needs) =>
-    getOrCompute(states, JSON.stringify([vhost, needs]), () => loadOrPredict(vhost, needs))
+    states.getOrInsertComputed(JSON.stringify([vhost, needs]), () => loadOrPredict(vhost, needs))
   const loadWhole: Loader = (vhost) => loadPart(vhost, {queues: 'all', exchanges: 'all'})
   const parameters = changes.filter(({kind}) => kind === kinds.parameter)
   const items = parameters.map(({item}) => item)

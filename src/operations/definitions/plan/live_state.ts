@@ -1,7 +1,7 @@
 import {isTemporary as isTemporaryGrant} from '../../../client/api/permissions/marker.js'
 import * as session from '../../../client/api/session/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {getOrCompute, groupBy} from '../../../lib/collections.js'
+import {groupBy} from '../../../lib/collections.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {type ExchangeTopology, findLastingExchanges} from '../../../model/lasting_exchanges.js'
 import type {VhostState} from '../../../model/vhost_state.js'
@@ -87,7 +87,7 @@ export async function fetchLiveState(client: HttpClient, scope: Scope): Promise<
   const fetched = new Map([[vhost, Promise.resolve(liveVhosts)]])
   const fetchKind = async (kind: Kind) =>
     (states && listLoaded(kind, states)) ?? (listedKinds.has(kind) ? fetchListed(kind) : fetchNamed(kind))
-  const fetchOnce = (kind: Kind): Promise<JsonObject[]> => getOrCompute(fetched, kind, () => fetchKind(kind))
+  const fetchOnce = (kind: Kind): Promise<JsonObject[]> => fetched.getOrInsertComputed(kind, () => fetchKind(kind))
   const objects = await Promise.all(
     kinds.map(async (kind) => [kind, indexVisible(kind, await fetchOnce(kind))] as const),
   )

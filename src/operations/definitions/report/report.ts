@@ -1,5 +1,5 @@
 import {compareBytes} from '../../../lib/byte_order.js'
-import {countBy, getOrCompute, groupBy} from '../../../lib/collections.js'
+import {countBy, groupBy} from '../../../lib/collections.js'
 import {type Json, type JsonObject, omitUndefined} from '../../../lib/json.js'
 import {maxOf} from '../../../lib/numbers.js'
 import {pluralize} from '../../../lib/text.js'
@@ -84,7 +84,7 @@ export function groupPlanEntries({plan: {recoveries, changes}, outcomes}: PlanRe
   const getOutcome = (change: Change): Outcome | undefined => {
     const outcome = outcomes?.get(change)
     if (outcome?.error === undefined) return outcome
-    const first = getOrCompute(firstFailures, outcome.error, () => change)
+    const first = firstFailures.getOrInsertComputed(outcome.error, () => change)
     return first === change ? outcome : {...outcome, error: `same error as ${first.kind.name} ${formatTitle(first)}`}
   }
   return names.map((name) => {

@@ -4,7 +4,7 @@ import type {Duplex} from 'node:stream'
 import {connect, type DetailedPeerCertificate, type TLSSocket} from 'node:tls'
 import {translateConnectionError} from '../../../client/http/connection_errors.js'
 import type {Target, TlsOptions} from '../../../client/http/options.js'
-import {describeUnreadableStore, findNameMismatch, toConnectionOptions} from '../../../client/http/secure_context.js'
+import {findNameMismatch, toConnectionOptions} from '../../../client/http/secure_context.js'
 import {splitCertificates} from '../../../config/system_ca.js'
 import {clock} from '../../../lib/clock.js'
 import {TimedOut} from '../../../lib/errors.js'
@@ -70,11 +70,7 @@ function checkChain(error: string, certificate: DetailedPeerCertificate, {tls}: 
   if (isTrusted) return okResult('chain', issuerText)
   const advice = 'use --cacert with the CA that signed it'
   const detail = `${issuerText}, which is not trusted${isValidityError ? '' : ` (${error})`}`
-  return failedResult(
-    'chain',
-    detail,
-    tls.ca ? `${advice}, which is not the configured CA` : `${advice}${describeUnreadableStore()}`,
-  )
+  return failedResult('chain', detail, tls.ca ? `${advice}, which is not the configured CA` : advice)
 }
 
 /** Returns whether the last certificate of the chain is a trusted root or is issued by one. */

@@ -1,5 +1,4 @@
 import type {HttpClient} from '../../../client/http/client.js'
-import {getOrCompute} from '../../../lib/collections.js'
 import {findArrivalRisks, type Incoming} from '../../../model/risks/arrivals.js'
 import {findRefusal, isExempt} from '../../../model/risks/exemptions.js'
 import type {Risk} from '../../../model/risks/risk.js'
@@ -105,14 +104,14 @@ export class ArrivalCheck {
   async add(queue: string, message: {routingKey: string | undefined; bytes: number}): Promise<string | undefined> {
     const route = await this.#findRoute(queue, message.routingKey)
     const targets = listTargets(route)
-    const flow = getOrCompute(this.#flows, JSON.stringify([queue, targets]), () => ({
+    const flow = this.#flows.getOrInsertComputed(JSON.stringify([queue, targets]), () => ({
       queue,
       targets,
       volume: emptyVolume,
     }))
     flow.volume = sumVolumes([flow.volume, {messages: 1, bytes: message.bytes}])
     for (const target of findRisks(route).flatMap(({displaced = []}) => displaced))
-      getOrCompute(this.#routesByTarget, target, () => new Set<Route>()).add(route)
+      this.#routesByTarget.getOrInsertComputed(target, () => new Set<Route>()).add(route)
     // The message may take the room that the messages in a delay queue will need.
     const affected = [route, ...(this.#routesByTarget.get(queue) ?? [])]
     const risks = affected.flatMap((each) => this.#findRisksSoFar(each))
@@ -139,10 +138,10 @@ export class ArrivalCheck {
 
   /** The routing key matters only if the queue may lose expired messages. A `Route` is then cached for each key. */
   async #findRoute(queue: string, routingKey: string | undefined): Promise<Route> {
-    const general = await getOrCompute(this.#routes, JSON.stringify([queue]), () => this.#load(queue))
+    const general = await this.#routes.getOrInsertComputed(JSON.stringify([queue]), () => this.#load(queue))
     const dependsOnKey = findRisks(general).some((risk) => risk.cause === 'message-ttl' && !isExempt('move', risk))
     if (!dependsOnKey || routingKey === undefined) return general
-    return getOrCompute(this.#routes, JSON.stringify([queue, routingKey]), async () =>
+    return this.#routes.getOrInsertComputed(JSON.stringify([queue, routingKey]), async () =>
       needsNamedQueue(general.state)
         ? this.#load(queue, routingKey, general.state.volume(queue))
         : {...general, routingKey},

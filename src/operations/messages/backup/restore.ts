@@ -7,7 +7,6 @@ import {ExchangeNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {repeatAfterDelay} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
-import {getOrCompute} from '../../../lib/collections.js'
 import {ToolError} from '../../../lib/errors.js'
 import {Mutex} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
@@ -111,7 +110,7 @@ export class MessageRestorer {
     if (target !== undefined) return this.#assertQueueKeeps(target, message)
     const exchange = message.exchange === 'amq.default' ? '' : message.exchange
     const load = () => loadVhost(this.#client, this.#vhost, {exchanges: [exchange]})
-    const state = exchange === '' ? undefined : await getOrCompute(this.#statesByExchange, exchange, load)
+    const state = exchange === '' ? undefined : await this.#statesByExchange.getOrInsertComputed(exchange, load)
     const receivers = listKeys(message).flatMap(
       (routingKey) => state?.findReceivers(exchange, {routingKey}) ?? routingKey,
     )
@@ -138,7 +137,7 @@ export class MessageRestorer {
   }
 
   #resolveExchange(exchange: string, queue: string): Promise<string> {
-    return getOrCompute(this.#exchangesByOrigin, originKey(exchange, queue), async () =>
+    return this.#exchangesByOrigin.getOrInsertComputed(originKey(exchange, queue), async () =>
       (await this.#routesOnlyTo(queue, exchange)) ? exchange : this.#getLastingExchange(queue),
     )
   }
@@ -156,7 +155,7 @@ export class MessageRestorer {
   }
 
   #getLastingExchange(queue: string): Promise<string> {
-    return getOrCompute(this.#exchangesByQueue, queue, () => this.#declareLastingExchange(queue))
+    return this.#exchangesByQueue.getOrInsertComputed(queue, () => this.#declareLastingExchange(queue))
   }
 
   async #declareLastingExchange(queue: string): Promise<string> {

@@ -1,4 +1,3 @@
-import {getOrCompute} from '../../../lib/collections.js'
 import type {JsonObject} from '../../../lib/json.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import {isRmqctlObject} from '../../temporary.js'
@@ -109,7 +108,7 @@ export class Origins {
    * @returns `firstQueue` if the route has no such queue, and `undefined` if it has several
    */
   #findLastHop(firstQueue: string): string | undefined {
-    return getOrCompute(this.#lastHops, firstQueue, () => {
+    return this.#lastHops.getOrInsertComputed(firstQueue, () => {
       const reachable = new Set([firstQueue])
       for (const name of reachable) for (const next of this.#listDeadLetterQueues(name)) reachable.add(next)
       const lastHops = [...reachable].filter((name) => name !== this.#source && this.deadLettersHere(name))

@@ -104,7 +104,7 @@ export class RequeueRoute extends StagedRoute {
   /** Consumes `count` copies, and returns the distinct origins that have no binding yet. */
   async #readNewOrigins(count: number): Promise<Origin[]> {
     const found = new Map<string, Origin>()
-    for (let offset = 0; offset < count; ) {
+    for (let offset = 0; offset < count;) {
       const size = Math.min(offset + 1, maxPageSize)
       for (const origin of await this.#readPage(size)) if (origin) found.set(toCanonicalJson(origin.headers), origin)
       offset += size

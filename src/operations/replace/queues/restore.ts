@@ -104,7 +104,7 @@ async function restoreSavedBindings({client, vhost}: QueueGroup, {item}: QueueRe
 
 /** Moves the messages that arrived between the move of the backlog and that of the bindings. */
 async function moveRemainingMessages(group: QueueGroup, member: QueueReplacement): Promise<void> {
-  for (let previousCount = Number.POSITIVE_INFINITY; ; ) {
+  for (let previousCount = Number.POSITIVE_INFINITY; ;) {
     const remainingCount = await countReady(group.client, member.tempQueue)
     if (remainingCount === 0) return
     if (remainingCount >= previousCount)

@@ -1,6 +1,6 @@
 import {readFileSync} from 'node:fs'
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {expect, it} from 'vitest'
 
 import {globalFlags as flags} from '../../../../src/cli/parser/flags.js'
@@ -136,5 +136,5 @@ it('no command line causes a stack trace, an internal error or an undocumented e
     expect(stdout).not.toMatch(/^ +at .*:\d+:\d+/m)
     if (exitCode !== 0) expect(stderr).not.toBe('')
   }
-  await fc.assert(fc.asyncProperty(line, response, assertCleanExit), {seed: 1, numRuns: 500, endOnFailure: true})
+  await fc.assert(fc.property(line, response, assertCleanExit), {seed: 1, numRuns: 500, endOnFailure: true})
 }, 120_000)

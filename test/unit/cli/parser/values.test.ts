@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import type {FlagInput} from '@oclif/core/interfaces'
 import {parse} from '@oclif/core/parser'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {describe, expect, it} from 'vitest'
 
 import {globalFlags} from '../../../../src/cli/parser/flags.js'
@@ -34,7 +34,7 @@ describe("oclif's parser", () => {
     const text = fc.oneof(fc.string(), fc.constantFrom(...lookalikes))
     const texts = fc.array(text, {minLength: 1})
     await fc.assert(
-      fc.asyncProperty(text, texts, texts, async (password, url, names) => {
+      fc.property(text, texts, texts, async (password, url, names) => {
         const typed = [`--password=${password}`, ...url.map((each) => `--url=${each}`), '--', ...names]
         const {args, flags} = await parseArgv(typed, globalFlags)
         expect({args, flags}).toEqual({args: {names}, flags: {password, url}})

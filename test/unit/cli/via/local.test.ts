@@ -119,7 +119,7 @@ describe('--via local', () => {
 })
 
 describe('the default node of --via local', () => {
-  const closedUrl = 'http://127.0.0.1:9'
+  const closedUrl = 'http://127.0.0.1:15674'
   const refusingUrl = 'http://127.0.0.1:15673'
   const advice = 'name the node with -n'
   const writeTool = (name: string, script: string) =>

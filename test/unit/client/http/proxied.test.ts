@@ -1,5 +1,6 @@
 import {rmSync} from 'node:fs'
 import type {IncomingMessage} from 'node:http'
+import {createSecureServer} from 'node:http2'
 import type {ServerOptions} from 'node:https'
 
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
@@ -78,6 +79,17 @@ describe('a request through a proxy', () => {
       exit: 'config',
       message: expect.stringMatching(/not for/),
     })
+  })
+
+  it.each([{usesProxy: true}, {usesProxy: false}])('declines HTTP/2, with proxy: $usesProxy', async ({usesProxy}) => {
+    const port = await servers.listen(
+      createSecureServer({...readPair(pair), allowHTTP1: true}, ({httpVersion}, response) => {
+        response.writeHead(200, brokerHeaders).end(JSON.stringify({httpVersion}))
+      }),
+    )
+    const tls = await loadTls({insecure: true}, createTestContext())
+    const client = open(`https://127.0.0.1:${port}`, {tls, ...(usesProxy && {proxy: await proxied(port)})})
+    expect(await client.get('/overview')).toEqual({httpVersion: '1.1'})
   })
 
   it('for http may go to a proxy that speaks TLS, whose certificate is verified', async () => {
