@@ -100,7 +100,9 @@ export const erlangFirstStepRule: UpgradeRule = {
 export const erlangLaterStepsRule: UpgradeRule = {
   name: 'intermediate-erlang-versions',
   source: 'https://www.rabbitmq.com/docs/which-erlang',
-  find({erlangVersion, path = []}) {
+  find({erlangVersion, from, to, path = []}) {
+    // `erlangFirstStepRule` reports this case.
+    if (findErlangStopover(from, to) === path[0]) return []
     const [, ...laterVersions] = path
     const versionsNeedingErlang = laterVersions.filter(
       (version, index) =>

@@ -978,6 +978,11 @@ describe('the upgrade rules', () => {
     expect(listRules(from, to, withTopicGrants.now, withTopicGrants.extra)).not.toContain('orphaned-topic-permissions')
   })
 
+  it('name the need for Erlang 27 once', () => {
+    const rules = listRules('3.13.7', '4.2', {}, {erlangVersion: '26.2.5'})
+    expect(rules.filter((rule) => rule.includes('erlang'))).toEqual(['erlang-version'])
+  })
+
   it('group a thousand queues into one finding', () => {
     const queues = Array.from({length: 1000}, (_, i) => queue(`t${i}`, {durable: false}))
     const other = queue('x', {durable: false, vhost: 'web'})
