@@ -38,7 +38,8 @@ function describeOperatorKey(key: string, version: string): string | undefined {
   return isAccepted ? undefined : `on RabbitMQ ${version}, an operator policy cannot have ${key}`
 }
 
-function describeArgumentAsKey(key: string): string | undefined {
+/** Returns the cure if an unknown key of a policy is a queue argument, as a clause. */
+export function describeArgumentAsKey(key: string): string | undefined {
   const name = key.replace(/^x-/, '')
   if (Object.hasOwn(policySettings, name)) return `${key} is an argument: in a policy, write ${name}`
   return Object.hasOwn(queueArguments, `x-${name}`)

@@ -9,6 +9,7 @@ import {
   queueTypes,
   settingsByComponent,
 } from '../kinds/known_settings.js'
+import {describeArgumentAsKey} from '../kinds/policy_rules.js'
 import {toMap} from '../kinds/values.js'
 
 const [argumentNames, policyKeys] = [Object.keys(queueArguments), Object.keys(policySettings)]
@@ -29,7 +30,7 @@ export function findTypos({name}: Pick<Kind, 'name'>, item: JsonObject): string[
     return findMistakenTags((item.tags as string[] | undefined) ?? []).map(
       ({tag, intended}) => `${tag} looks like ${intended}`,
     )
-  if (name.endsWith('policy')) return findUnknownKeys(keysOf(item.definition), policyKeys)
+  if (name.endsWith('policy')) return findUnknownKeys(keysOf(item.definition), policyKeys, describeArgumentAsKey)
   const linkSchema = settingsByComponent.get(String(item.component))
   return linkSchema ? findUnknownKeys(keysOf(item.value), Object.keys(linkSchema.properties)) : []
 }
@@ -40,10 +41,16 @@ const findNearMatches = (names: readonly string[], knownNames: readonly string[]
     return intended ? `${name} looks like ${intended}` : []
   })
 
-const findUnknownKeys = (keys: readonly string[], knownKeys: readonly string[]): string[] =>
+const findUnknownKeys = (
+  keys: readonly string[],
+  knownKeys: readonly string[],
+  describe?: (key: string) => string | undefined,
+): string[] =>
   keys
     .filter((key) => !knownKeys.includes(key))
     .map(
       (key) =>
-        findNearMatches([key], knownKeys)[0] ?? `${key} is unknown: the broker rejects it, unless a plugin adds it`,
+        describe?.(key) ??
+        findNearMatches([key], knownKeys)[0] ??
+        `${key} is unknown: the broker rejects it, unless a plugin adds it`,
     )

@@ -45,6 +45,7 @@ describe.each(['', 'rabbit_version: 3.8.9\n'])('a file that starts with %j', (he
     ['queues: [{name: a, arguments: {x-max-lenght: 5}}]', 'x-max-lenght looks like x-max-length.'],
     ['users: [{name: a, tags: administator}]', 'administator looks like administrator.'],
     ['policies: [{name: a, pattern: a, definition: {colour: red}}]', 'colour is unknown'],
+    ['policies: [{name: a, pattern: a, definition: {x-queue-type: quorum}}]', 'a policy cannot set x-queue-type'],
     ['parameters: [{component: shovel, name: a, value: {source: b}}]', 'source is unknown'],
   ])('gets a note for %s', async (text, note) => {
     expect(await validate(header + text)).toMatchObject(noted(note))
