@@ -126,7 +126,7 @@ describe('a secret', () => {
     const {exitCode, stdout, stderr} = await runRmqctl(broker, args)
     expect(exitCode).toBe(0)
     expect(stderr).toMatch(
-      /^GET http:\/\/[^/]+\/api\/users\/chg_ 200 \d+ ms\nPUT http:\/\/[^/]+\/api\/users\/chg_ 204 \d+ ms\n$/,
+      /^GET http:\/\/[^/]+\/api\/users\/chg_ 200 \d+ ms\nPUT http:\/\/[^/]+\/api\/users\/chg_ 204 \d+ ms\nGET http:\/\/[^/]+\/api\/users\/chg_ 200 \d+ ms\n$/,
     )
     expect(stdout + stderr).not.toContain(secret)
   })
