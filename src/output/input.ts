@@ -166,19 +166,23 @@ async function* toUtf8(input: Chunks, source: string): AsyncGenerator<Buffer> {
 async function* splitLines(input: Bytes, source: string, megabytes: number): AsyncGenerator<Buffer> {
   let parts: Buffer[] = []
   let size = 0
+  let isFirst = true
   for await (const chunk of input) {
     let start = 0
     for (let end = chunk.indexOf(10); end >= 0; end = chunk.indexOf(10, start)) {
       yield stripCarriageReturn(Buffer.concat([...parts, chunk.subarray(start, end)]))
       parts = []
       size = 0
+      isFirst = false
       start = end + 1
     }
     size += chunk.length - start
     assertSize(size, megabytes, `a line of ${source}`)
     if (start < chunk.length) parts.push(chunk.subarray(start))
   }
-  if (parts.length > 0) yield Buffer.concat(parts)
+  const last = Buffer.concat(parts)
+  // An editor may save an empty file with a byte order mark.
+  if (last.length > 0 && !(isFirst && last.equals(Buffer.from('\ufeff')))) yield last
 }
 
 const stripCarriageReturn = (line: Buffer) => (line.at(-1) === 13 ? line.subarray(0, -1) : line)

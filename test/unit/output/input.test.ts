@@ -185,6 +185,11 @@ describe('a message payload', () => {
     expect((await publish(stdin, '--each-line')).payloads).toEqual(['a', '\ufeffb\rc', latin1('ä').toString('base64')])
   })
 
+  it('with --each-line is no message if it is only a byte order mark', async () => {
+    expect((await publish(Buffer.from('\ufeff'), '--each-line')).payloads).toEqual([])
+    expect((await publish(Buffer.from('\ufeffa'), '--each-line')).payloads).toEqual(['a'])
+  })
+
   it('with --each-line is refused in UTF-16, whose newline has two bytes', async () => {
     const stderr = expect.stringContaining('save it as UTF-8')
     expect(await publish(utf16('a\nb\n'), '--each-line')).toMatchObject({exitCode: 65, stderr, payloads: []})
