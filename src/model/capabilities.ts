@@ -330,6 +330,7 @@ const capabilities = {
   /** The application `cowlib` belongs to the core instead of a plugin. */
   cowlibInCore: {since: '4.1', source: 'deps/rabbit/Makefile'},
   /** Shovels with the protocol `local` stop during a resource alarm. 4.2.0 has the protocol, but ignores alarms. */
+  localShovelProtocol: {since: '4.2.0', source: 'release notes of 4.2.0'},
   localShovels: {since: '4.2.1', source: 'release notes of 4.2.1'},
   /** A policy with `single-active-consumer` applies to quorum queues and streams. */
   singleActiveConsumerPolicies: {since: '4.2', source: 'rabbit_quorum_queue.erl'},

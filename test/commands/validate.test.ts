@@ -90,7 +90,7 @@ describe('validate', () => {
     ],
     [
       'policies: [{name: a, pattern: a, definition: {}, apply-to: queue}]',
-      ':1: policy "a": apply-to must be one of all, queues, exchanges, classic_queues, quorum_queues, streams, qos0_queues.',
+      ':1: policy "a": apply-to must be one of all, queues, exchanges, classic_queues, quorum_queues, streams.',
     ],
     [
       'policies: [{name: a, pattern: a, definition: {message-ttl: "5"}}]',

@@ -134,6 +134,41 @@ it.runIf(isVersionAtLeast('4.2'))('a protected object is named instead of pruned
   ])
 })
 
+describe('a shovel', () => {
+  const value = {'src-uri': 'amqp:///a', 'src-queue': 'from', 'dest-uri': 'amqp:///a', 'dest-queue': 'to'}
+  const toFile = (fields: object) =>
+    write(JSON.stringify({parameters: [{vhost: 'a', component: 'shovel', name: 's', value: {...value, ...fields}}]}))
+
+  it.each([
+    ['Never', 2],
+    ['queue-length', 0],
+  ])('that the file lists with src-delete-after: %s is not pruned', async (limit, exitCode) => {
+    await send('PUT', '/parameters/shovel/a/s', {value})
+    expect(await rmqctl('apply', '--prune', toFile({'src-delete-after': limit}))).toMatchObject({exitCode})
+    expect(await exists('/parameters/shovel/a/s')).toBe(true)
+  })
+
+  it.each([
+    {'src-protocol': 'amqp'},
+    {'src-protocol': 'amqp091'},
+    {'dest-protocol': 'local'},
+    {'src-delete-after': 'never'},
+    {'dest-publish-properties': {'delivery-mode': 2}},
+    {'dest-publish-properties': {delivery_mode: 2, cluster_id: 'a', timestamp: 1, app_id: 'a', expiration: '9'}},
+  ])('with %j passes diff exactly if the broker accepts it', async (fields) => {
+    const {exitCode} = await rmqctl('diff', toFile(fields))
+    const {status} = await callApi(broker, 'PUT', '/parameters/shovel/a/s', {value: {...value, ...fields}})
+    expect(exitCode).toBe(status < 300 ? 0 : 2)
+  })
+})
+
+it('a queue without a type is refused if the default type rejects its arguments', async () => {
+  const file = write('queues: [{vhost: a, name: q, arguments: {x-delivery-limit: 3}}]')
+  expect(await rmqctl('apply', file)).toMatchObject(refusal(2, 'rejects x-delivery-limit: set type: quorum'))
+  await send('PUT', '/vhosts/a', {default_queue_type: 'quorum'})
+  expect(await rmqctl('apply', file)).toMatchObject({exitCode: 0})
+})
+
 describe('import_definitions', () => {
   it('names --vhost for the export of one virtual host', async () => {
     await send('PUT', '/queues/a/q', {durable: true})

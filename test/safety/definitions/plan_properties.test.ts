@@ -39,7 +39,10 @@ const queueArguments = settings(
     ...[{'x-queue-master-locator': 'min-masters'}, {'x-queue-leader-locator': 'min-masters'}],
   ],
 )
-const type = fc.oneof({arbitrary: fc.constantFrom('classic', 'quorum', 'stream'), weight: 15}, fc.constant('qourum'))
+const type = fc.oneof(
+  {arbitrary: fc.constantFrom('classic', 'quorum', 'stream', undefined), weight: 15},
+  fc.constant('qourum'),
+)
 const queue = fc
   .record({
     type,
@@ -104,9 +107,24 @@ const parameter = fc.oneof(
     name: 'u',
     value: {uri: 'amqp://localhost:1', ...value},
   })),
+  fc
+    .constantFrom([{upstream: 'u'}], {upstream: 'u'}, ['u'])
+    .map((value) => ({component: 'federation-upstream-set', name: 'set', value})),
   settings(
     [{'ack-mode': 'on-publish'}],
-    [{'src-queue': undefined}, {'dest-exchange': 'e'}, {'reconnect-delay': '5'}, {'dest-uri': 'amqp:///missing'}],
+    [
+      {'src-queue': undefined},
+      {'dest-exchange': 'e'},
+      {'reconnect-delay': '5'},
+      {'dest-uri': 'amqp:///missing'},
+      ...[
+        {'src-protocol': 'amqp'},
+        {'dest-protocol': 'local'},
+        {'src-delete-after': 'Never'},
+        {'src-delete-after': 'never'},
+      ],
+      ...[{'dest-publish-properties': {'delivery-mode': 2}}, {'dest-publish-properties': {delivery_mode: 2}}],
+    ],
     1,
   ).map((value) => ({component: 'shovel', name: 's', value: {...shovel, ...value}})),
 )

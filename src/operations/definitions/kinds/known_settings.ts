@@ -111,7 +111,7 @@ export const exchangeArguments = {'alternate-exchange': policySettings['alternat
 export const policyFields = {
   pattern: {...patternSchema, description: 'A regular expression for names of queues and exchanges'},
   'apply-to': {
-    ...oneOf('all', 'queues', 'exchanges', 'classic_queues', 'quorum_queues', 'streams', 'qos0_queues'),
+    ...oneOf('all', 'queues', 'exchanges', 'classic_queues', 'quorum_queues', 'streams'),
     default: 'all',
   },
   definition: {
@@ -148,6 +148,28 @@ const linkSettings = {
   'ack-mode': oneOf('on-confirm', 'on-publish', 'no-ack'),
 }
 
+/** The message properties that a shovel can overwrite. */
+const publishProperties = {
+  type: ['object', 'array'],
+  additionalProperties: false,
+  properties: {
+    ...withType('string', 'content_type', 'content_encoding', 'correlation_id', 'reply_to', 'expiration'),
+    ...withType('string', 'message_id', 'type', 'user_id', 'app_id', 'cluster_id'),
+    ...withType('number', 'delivery_mode', 'priority', 'timestamp'),
+  },
+}
+
+const deleteAfter = {type: ['string', 'integer'], if: {type: 'integer'}, else: oneOf('never', 'queue-length')}
+
+/** The components of the runtime parameters of RabbitMQ and its own plugins. */
+export const components = [
+  'shovel',
+  'federation-upstream',
+  'federation-upstream-set',
+  'operator_policy',
+  'vhost-limits',
+]
+
 /** The settings of shovels and federation upstreams, for all protocols. */
 export const settingsByComponent = new Map<string, {required: string[]; properties: JsonObject}>(
   Object.entries({
@@ -156,29 +178,18 @@ export const settingsByComponent = new Map<string, {required: string[]; properti
       properties: {
         ...linkSettings,
         ...withType(['string', 'array'], ...atBothEnds('uri')),
-        ...withType(
-          'string',
-          ...atBothEnds('protocol', 'queue', 'exchange', 'exchange-key', 'address'),
-          'src-consumer-name',
-        ),
-        ...withType(
-          ['object', 'array'],
-          ...atBothEnds('queue-args'),
-          'src-consumer-args',
-          'internal_owner',
-          'publish-properties',
-        ),
-        ...withType(
-          ['object', 'array'],
-          'dest-publish-properties',
-          'dest-properties',
-          'dest-application-properties',
-          'dest-message-annotations',
-        ),
+        ...withType('string', ...atBothEnds('queue', 'exchange', 'exchange-key', 'address'), 'src-consumer-name'),
+        ...withType(['object', 'array'], ...atBothEnds('queue-args'), 'src-consumer-args', 'internal_owner'),
+        ...withType(['object', 'array'], 'dest-properties', 'dest-application-properties', 'dest-message-annotations'),
         ...withType('boolean', ...atBothEnds('predeclared'), 'internal', 'add-forward-headers', 'add-timestamp-header'),
         ...withType('boolean', 'dest-add-forward-headers', 'dest-add-timestamp-header'),
         ...withType('number', 'src-prefetch-count', 'src-delete-after-duration'),
-        ...withType(['string', 'integer'], 'delete-after', 'src-delete-after'),
+        'src-protocol': oneOf('amqp091', 'amqp10', 'local'),
+        'dest-protocol': oneOf('amqp091', 'amqp10', 'local'),
+        'publish-properties': publishProperties,
+        'dest-publish-properties': publishProperties,
+        'delete-after': deleteAfter,
+        'src-delete-after': deleteAfter,
       },
     },
     'federation-upstream': {

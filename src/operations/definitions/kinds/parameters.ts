@@ -7,9 +7,10 @@ import {listUris} from '../../../lib/amqp_uri.js'
 import {mapValues} from '../../../lib/collections.js'
 import {ignoreError, TooLarge} from '../../../lib/errors.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
+import {supports} from '../../../model/capabilities.js'
 import {describeMisleadingUri} from '../../state/link_uris.js'
 import {itemSchema, type Kind} from './kind.js'
-import {settingsByComponent} from './known_settings.js'
+import {components, findIntendedName, settingsByComponent} from './known_settings.js'
 import {validate} from './validation.js'
 import {toMap} from './values.js'
 
@@ -50,7 +51,11 @@ export const parameter: Kind = {
   title: ({component, name}) => `${component} ${name}`,
   schema: parameterSchema,
   includes: ({component}) => !excludedComponents.has(String(component)),
-  findFieldConflict: (item) => (isPolicy(item) ? 'a policy belongs under policies' : undefined),
+  findFieldConflict: (item) => {
+    if (isPolicy(item)) return 'a policy belongs under policies'
+    const intended = findIntendedName(String(item.component), components)
+    return intended && `there is no component ${item.component}: write ${intended}`
+  },
   normalize: ({vhost, component, name, value = {}}) =>
     ({vhost, component, name, value: unwrapSingleUris(value)}) as JsonObject,
   async list(client, vhosts) {
@@ -64,7 +69,7 @@ export const parameter: Kind = {
   isBuiltIn: ({component, value}) =>
     component === deletionMarks.component || (component === 'shovel' && isSelfDeletingShovel(value)),
   isExemptFromPrune: isInternalShovel,
-  findBlocker: (item) => describeMisleadingUri(item) ?? describeRejectedLink(item),
+  findBlocker: (item, _live, version) => describeMisleadingUri(item) ?? describeRejectedLink(item, version),
   findRemovalBlocker: (live) =>
     isInternalShovel(live) ? 'the shovel is protected: delete it with delete_shovel --force' : undefined,
   isImportable: true,
@@ -79,21 +84,27 @@ export function isInternalShovel({component, value}: JsonObject): boolean {
 }
 
 /** Returns why the broker would reject a shovel or a federation upstream, as a clause, or `undefined`. */
-function describeRejectedLink({component, value}: JsonObject): string | undefined {
+function describeRejectedLink({component, value}: JsonObject, version: string): string | undefined {
+  if (component === 'federation-upstream-set')
+    return Array.isArray(value) && value.every((member) => typeof toMap(member).upstream === 'string')
+      ? undefined
+      : 'its value must be a list, such as [{upstream: NAME}]'
   const schema = settingsByComponent.get(String(component))
   if (!schema) return undefined
   const settings = toMap(value)
   const [violation] = validate(schema, settings)
-  if (violation) return `${violation.path[0] ?? 'its value'} ${violation.message}`
+  if (violation) return `${violation.path.join('.') || 'its value'} ${violation.message}`
   const invalid = listUris(settings).find(({uri}) => !/^amqps?:\/\//i.test(uri))
   if (invalid) return `${invalid.field} must start with amqp:// or amqps://`
   return component === 'shovel'
-    ? (describeShovelEnd(settings, 'src') ?? describeShovelEnd(settings, 'dest'))
+    ? (describeShovelEnd(settings, 'src', version) ?? describeShovelEnd(settings, 'dest', version))
     : undefined
 }
 
-function describeShovelEnd(settings: JsonObject, end: 'src' | 'dest'): string | undefined {
+function describeShovelEnd(settings: JsonObject, end: 'src' | 'dest', version: string): string | undefined {
   const has = (name: string) => `${end}-${name}` in settings
+  if (settings[`${end}-protocol`] === 'local' && !supports(version, 'localShovelProtocol'))
+    return `RabbitMQ ${version} has no local shovels: use amqp091`
   if (settings[`${end}-protocol`] === 'amqp10') return has('address') ? undefined : `AMQP 1.0 needs ${end}-address`
   if (has('queue') && has('exchange')) return `it has both ${end}-queue and ${end}-exchange`
   return end === 'dest' || has('queue') || has('exchange') ? undefined : 'it needs src-queue or src-exchange'
@@ -119,7 +130,9 @@ export async function findExportedParameters(client: HttpClient, vhost: string):
 /** A shovel that deletes itself is a one-off task, not desired state. */
 const isSelfDeletingShovel = (shovel: Json | undefined) =>
   isObject(shovel) &&
-  ['src-delete-after', 'delete-after', 'src-delete-after-duration'].some((key) => (shovel[key] ?? 'never') !== 'never')
+  [shovel['src-delete-after'], shovel['delete-after'], shovel['src-delete-after-duration']].some(
+    (limit) => limit === 'queue-length' || typeof limit === 'number' || typeof limit === 'bigint',
+  )
 
 function set(client: HttpClient, item: JsonObject): Promise<void> {
   return parameters.set(client, item as parameters.Parameter)

@@ -3,7 +3,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import type {Policy} from '../../../model/policy.js'
 import {itemSchema, type Kind, listAcrossVhosts} from './kind.js'
-import {policyFields} from './known_settings.js'
+import {findIntendedName, policyFields, policySettings} from './known_settings.js'
 import {parameterSchema} from './parameters.js'
 import {describeRejectedPolicy} from './policy_rules.js'
 import {toMap} from './values.js'
@@ -48,6 +48,16 @@ export const policy: Kind = {
   normalize,
 }
 
+/** Describes a field of an operator policy that is misspelt or belongs in its definition. The schema allows any field there. */
+function describeMistakenField({value}: JsonObject): string | undefined {
+  for (const name of Object.keys(toMap(value))) {
+    const intended = findIntendedName(name, Object.keys(policyFields))
+    if (intended) return `value.${name} (did you mean ${intended}?) is unknown`
+    if (Object.hasOwn(policySettings, name)) return `value.${name} must be nested under definition`
+  }
+  return undefined
+}
+
 /** Definitions files list operator policies as parameters of the component `operator_policy`. */
 export const operatorPolicy: Kind = {
   ...createPolicyOperations('operator-policies'),
@@ -57,6 +67,7 @@ export const operatorPolicy: Kind = {
   access: 'administrator',
   schema: parameterSchema,
   includes: ({component}) => component === 'operator_policy',
+  findFieldConflict: describeMistakenField,
   normalize: ({vhost, name, value}) => normalize({...toMap(value), vhost, name} as JsonObject),
   toDefinition: ({vhost, name, ...value}) => ({vhost, component: 'operator_policy', name, value}) as JsonObject,
 }

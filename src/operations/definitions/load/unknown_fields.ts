@@ -3,7 +3,7 @@
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import {findClosestMatch} from '../../../lib/suggestion.js'
 import {categories} from '../kinds/kind.js'
-import {policySettings, queueArguments} from '../kinds/known_settings.js'
+import {components, findIntendedName, policySettings, queueArguments} from '../kinds/known_settings.js'
 import {type DocumentPath, isEmptyValue} from '../kinds/values.js'
 import {listFieldsAt, provenanceFields} from './schema.js'
 
@@ -61,7 +61,11 @@ const argumentNames = [...Object.keys(queueArguments), 'alternate-exchange', 'x-
 
 /** Returns where an unknown field belongs if it is a setting outside its map, such as `arguments, as x-max-length`. */
 export function findIntendedPlace(path: DocumentPath, name: string): string | undefined {
-  if (path.length === 0) return listFieldsAt(['rmqctl']).includes(name) ? 'rmqctl' : undefined
+  if (path.length === 0) {
+    if (listFieldsAt(['rmqctl']).includes(name)) return 'rmqctl'
+    const component = components.includes(name) ? name : findIntendedName(name.replace(/ies$/, 'ys'), components)
+    return component && `parameters, with component: ${component}`
+  }
   const toLetters = (text: string) => text.toLowerCase().replace(/^x[-_]|[^a-z]/g, '')
   const findIn = (place: string, names: readonly string[]) => {
     const intended = names.find((each) => toLetters(each) === toLetters(name))

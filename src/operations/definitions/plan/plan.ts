@@ -313,7 +313,7 @@ function listInitialFields(kind: Kind, item: JsonObject): Difference[] {
 }
 
 /** The current user's permissions do not count as unmanaged, since creating a virtual host grants them. */
-function findUnmanagedItems({scopes, present, absent}: DesiredState, live: LiveState, options: PlanOptions) {
+function findUnmanagedItems({scopes, present, absent, builtIn}: DesiredState, live: LiveState, options: PlanOptions) {
   const scopeKeys = new Set(scopes.map(({category, vhost: name}) => `${category} ${name}`))
   const unmanaged = live.list().filter(({kind, item}) => {
     const key = itemKeyOf(kind, item)
@@ -323,10 +323,11 @@ function findUnmanagedItems({scopes, present, absent}: DesiredState, live: LiveS
   })
   if (unmanaged.length === 0) return []
 
-  // An object that a listed item depends on, such as the queue of a binding, counts as mentioned.
-  const dependencies = [...present.values()].flatMap(listNeeded)
-  const dependencyKeys = new Set(dependencies.map(({kind, item}) => itemKeyOf(kind, item)))
-  return unmanaged.filter(({kind, item}) => !dependencyKeys.has(itemKeyOf(kind, item)))
+  // An object that a listed item depends on, such as the queue of a binding, counts as mentioned. So does a lasting
+  // shovel that the files list as one that deletes itself.
+  const mentioned = [...builtIn, ...[...present.values()].flatMap(listNeeded)]
+  const mentionedKeys = new Set(mentioned.map(({kind, item}) => itemKeyOf(kind, item)))
+  return unmanaged.filter(({kind, item}) => !mentionedKeys.has(itemKeyOf(kind, item)))
 }
 
 const isPruneRequested = (kind: Kind, {prune, pruneUsers, pruneVhosts}: PlanOptions): boolean =>

@@ -2,31 +2,34 @@ import {listNamedVhosts} from '../../../client/api/lookup.js'
 import {findDefaultQueueType} from '../../../client/api/overview.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ignoreStatus} from '../../../lib/errors.js'
-import {classicArguments} from '../../../model/queue_arguments.js'
+import {unsupportedArguments} from '../../../model/queue_arguments.js'
 import {queue, vhost} from '../kinds/index.js'
 import type {Change} from './plan.js'
 
-/** Lists the arguments that only classic queues accept, if a change creates a queue that gets the default type. */
-function listClassicArguments({kind, action, item}: Change): string[] {
-  const getsDefaultType = kind === queue && action === 'create' && !item.type && item.durable && !item.auto_delete
-  return getsDefaultType ? Object.keys(item.arguments ?? {}).filter((name) => classicArguments.includes(name)) : []
+/** Lists the arguments that a queue type rejects, if a change creates a queue that gets the default type. */
+function listUnsupported({kind, action, item}: Change, type: string): string[] {
+  const getsDefaultType = kind === queue && action === 'create' && !item.type
+  return getsDefaultType
+    ? Object.keys(item.arguments ?? {}).filter((name) => unsupportedArguments[type]?.includes(name))
+    : []
 }
 
-/**
- * Sets `blocker` on each of a virtual host's `changes` that creates a queue with classic-only arguments and no type, if
- * the default queue type will be `quorum` or `stream`.
- */
+/** Sets `blocker` on each of a virtual host's `changes` that creates a queue without a type, if the default type rejects an argument. */
 export async function withDefaultTypeBlockers(
   client: HttpClient,
   name: string,
   changes: readonly Change[],
 ): Promise<readonly Change[]> {
-  if (changes.flatMap(listClassicArguments).length === 0) return changes
-  const type = await predictDefaultType(client, name, changes)
-  if (type !== 'quorum' && type !== 'stream') return changes
+  const isAffected = (change: Change) => ['classic', 'quorum'].some((type) => listUnsupported(change, type).length > 0)
+  if (!changes.some(isAffected)) return changes
+  const defaultType = await predictDefaultType(client, name, changes)
+  if (defaultType === undefined) return changes
   return changes.map((change) => {
-    const [argument] = listClassicArguments(change)
-    const blocker = `the default queue type of its virtual host is ${type}, which rejects ${argument}: set type: classic`
+    const isClassic = defaultType === 'undefined' || !change.item.durable || change.item.auto_delete
+    const type = isClassic ? 'classic' : String(defaultType)
+    const [argument] = listUnsupported(change, type)
+    const cure = Object.keys(unsupportedArguments).find((each) => listUnsupported(change, each).length === 0)
+    const blocker = `it gets the default queue type ${type}, which rejects ${argument}: ${cure ? `set type: ${cure}` : 'no type accepts all of its arguments'}`
     return argument === undefined || change.blocker ? change : {...change, blocker}
   })
 }

@@ -29,3 +29,17 @@ describe('a new priority queue on a node whose default queue type is quorum', ()
     expect(changes.some(({blocker}) => blocker?.includes('set type: classic'))).toBe(isBlocked)
   })
 })
+
+it.each([
+  ['classic', {'x-delivery-limit': 3}, {}, /classic, which rejects x-delivery-limit: set type: quorum$/],
+  ['quorum', {'x-max-age': '7D'}, {}, /quorum, which rejects x-max-age: set type: stream$/],
+  ['quorum', {'x-delivery-limit': 3}, {auto_delete: true}, /classic, which rejects x-delivery-limit/],
+  ['quorum', {'x-delivery-limit': 3, 'x-max-priority': 5}, {}, /no type accepts all of its arguments$/],
+  ['quorum', {'x-delivery-limit': 3}, {}, /^$/],
+])(
+  'an untyped queue in the virtual host %s with %j and %j has the blocker %s',
+  async (vhost, args, fields, blocker) => {
+    const {changes} = await planDefinitions({queues: [{vhost, name: 'jobs', arguments: args, ...fields}]})
+    expect(changes.map((change) => change.blocker ?? '')).toEqual([expect.stringMatching(blocker)])
+  },
+)
