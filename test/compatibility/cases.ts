@@ -621,7 +621,7 @@ const definitions: Record<string, Case | Case[]> = {
       file: {
         rmqctl: {vhost: '{vhost}'},
         ...newQueue,
-        users: [{name: '{vhost}-new'}],
+        users: [{name: '{vhost}-new', password_hash: ''}],
         vhosts: [{name: '{vhost}-new'}],
         policies: [{name: 'new', ...policy}],
       },
