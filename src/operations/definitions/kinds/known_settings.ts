@@ -105,6 +105,15 @@ export const queueArguments = {
   'x-quorum-initial-group-size': atLeast(1),
 }
 
+/** Returns the cure if an unknown key of a policy is a queue argument, as a clause. */
+export function describeArgumentAsKey(key: string): string | undefined {
+  const name = key.replace(/^x-/, '')
+  if (Object.hasOwn(policySettings, name)) return `${key} is an argument: in a policy, write ${name}`
+  return Object.hasOwn(queueArguments, `x-${name}`)
+    ? `a policy cannot set ${key}: set x-${name} in the arguments of the queues`
+    : undefined
+}
+
 export const exchangeArguments = {'alternate-exchange': policySettings['alternate-exchange']}
 
 /** The fields of policies and operator policies, except the name. */

@@ -2,7 +2,7 @@ import type {PolicyKind} from '../../../client/api/policies/index.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {type Capability, supports} from '../../../model/capabilities.js'
 import {isNewerSetting} from '../../../model/queue_arguments.js'
-import {operatorPolicyKeys, policySettings, queueArguments} from './known_settings.js'
+import {describeArgumentAsKey, operatorPolicyKeys, policySettings} from './known_settings.js'
 
 /** The keys that an operator policy accepts only on some versions. */
 const capabilitiesByOperatorKey: Partial<Record<string, Capability>> = {
@@ -36,15 +36,6 @@ function describeOperatorKey(key: string, version: string): string | undefined {
   const capability = capabilitiesByOperatorKey[key]
   const isAccepted = capability ? supports(version, capability) : operatorPolicyKeys.some((each) => each === key)
   return isAccepted ? undefined : `on RabbitMQ ${version}, an operator policy cannot have ${key}`
-}
-
-/** Returns the cure if an unknown key of a policy is a queue argument, as a clause. */
-export function describeArgumentAsKey(key: string): string | undefined {
-  const name = key.replace(/^x-/, '')
-  if (Object.hasOwn(policySettings, name)) return `${key} is an argument: in a policy, write ${name}`
-  return Object.hasOwn(queueArguments, `x-${name}`)
-    ? `a policy cannot set ${key}: set x-${name} in the arguments of the queues`
-    : undefined
 }
 
 function describeMirroring(definition: JsonObject, version: string): string | undefined {

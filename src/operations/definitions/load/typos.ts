@@ -2,6 +2,7 @@ import type {Json, JsonObject} from '../../../lib/json.js'
 import {findMistakenTags} from '../../../model/user_tags.js'
 import type {Kind} from '../kinds/kind.js'
 import {
+  describeArgumentAsKey,
   exchangeTypes,
   findIntendedName,
   policySettings,
@@ -9,7 +10,6 @@ import {
   queueTypes,
   settingsByComponent,
 } from '../kinds/known_settings.js'
-import {describeArgumentAsKey} from '../kinds/policy_rules.js'
 import {toMap} from '../kinds/values.js'
 
 const [argumentNames, policyKeys] = [Object.keys(queueArguments), Object.keys(policySettings)]
