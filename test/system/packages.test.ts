@@ -261,6 +261,7 @@ describe('the Debian package', () => {
 
   it('leaves no file behind when it is removed', async () => {
     const system = new Debian()
+    await system.install('libatomic1')
     const listFiles = () => system.asRoot('find /etc /usr /opt | sort')
     const before = await listFiles()
     await system.install(join(assets, deb))
@@ -288,6 +289,7 @@ describe('the tarball with Node.js', () => {
 
   beforeAll(async () => {
     debian = new Debian()
+    await debian.install('libatomic1')
     await debian.asUser(`mkdir 'my tools' 'my links'; tar -xzf ${assets}/${platform}.tar.gz -C 'my tools'`)
   }, 900_000)
 
