@@ -78,7 +78,7 @@ export async function parse(text: string): Promise<unknown> {
 
 /**
  * lossless-json would need 30 times the size of the strings in memory. So this turns whole floats and large integers
- * into strings with a unique prefix, and converts them back in JSON.parse.
+ * into strings with a unique prefix, and converts them back after JSON.parse.
  */
 function parseLargeText(text: string): unknown {
   const marker = crypto.randomUUID().slice(-12)
@@ -95,9 +95,15 @@ function parseLargeText(text: string): unknown {
     parts.push(text.slice(copied, index), `"${marker}${number}"`)
     copied = index + number.length
   }
-  return JSON.parse(parts.concat(text.slice(copied)).join(''), (_, value) =>
-    typeof value === 'string' && value.startsWith(marker) ? parseNumber(value.slice(marker.length)) : value,
-  )
+  // With a reviver, JSON.parse would keep the source of every value, which doubles the memory use.
+  const restore = (value: unknown): unknown => {
+    if (typeof value === 'string') return value.startsWith(marker) ? parseNumber(value.slice(marker.length)) : value
+    if (typeof value !== 'object' || value === null) return value
+    const children = value as Record<string, unknown>
+    for (const key of Object.keys(children)) children[key] = restore(children[key])
+    return value
+  }
+  return restore(JSON.parse(parts.concat(text.slice(copied)).join('')))
 }
 
 /** Formats an offset in a text as a 1-based line and column, such as `12:5`. */

@@ -31,6 +31,7 @@ export function isTooExpensiveToParse(text: string): boolean {
 }
 
 const largeResponseBytes = 5_000_000
+const hugeResponseBytes = 20_000_000
 
 /**
  * Makes V8 collect garbage more often from now on if a response is large, to lower the peak memory use. By default, on a
@@ -40,4 +41,6 @@ const largeResponseBytes = 5_000_000
  */
 export function limitHeapGrowth(responseBytes: number): void {
   if (responseBytes > largeResponseBytes) setFlagsFromString('--heap-growing-percent=15')
+  // This shrinks the young generation, at the cost of time.
+  if (responseBytes > hugeResponseBytes) setFlagsFromString('--memory-saver-mode')
 }
