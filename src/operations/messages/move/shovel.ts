@@ -32,8 +32,8 @@ export interface ChunkOptions extends ChunkDefinition {
   isCancellable?: boolean
 }
 
-/** Most shovels end within 100 ms. The delay grows so that polling a long-running one does not slow the broker. */
-const pollDelayMs = (pollCount: number): number => Math.min(50 * 1.25 ** pollCount, countIntervalMs)
+/** A shovel for a few messages ends within 20 ms. The delay grows so that polling a long-running one does not slow the broker. */
+const pollDelayMs = (pollCount: number): number => Math.min(5 * 1.25 ** pollCount, countIntervalMs)
 /** The interval at which the source is counted while a shovel runs. */
 const countIntervalMs = 500
 /** The wait is short for an empty classic queue, because only classic queues report their counts without delay. */
