@@ -55,7 +55,7 @@ export async function moveBindings(
   await importTopicBindings(client, toCopies(pairs))
   for (const {old, new: copy} of pairs) {
     await bindings.create(client, copy)
-    await bindings.remove(client, old)
+    await bindings.removeListed(client, old)
   }
 }
 

@@ -149,9 +149,14 @@ export async function create(
 export async function remove(client: HttpClient, binding: BindingIdentity): Promise<void> {
   for (const name of [binding.source, binding.destination]) session.assertNoNewline(name)
   const existing = (await listBetween(client, binding)).find((candidate) => isSame(candidate, binding))
-  if (!existing) return
+  if (existing) await removeListed(client, {...binding, properties_key: existing.properties_key})
+}
+
+/** Like `remove`, for a binding from a listing, which needs no lookup. */
+export async function removeListed(client: HttpClient, binding: Binding & {vhost: string}): Promise<void> {
+  for (const name of [binding.source, binding.destination]) session.assertNoNewline(name)
   // The broker derives `properties_key` from the routing key and a hash of the arguments.
-  const key = existing.properties_key
+  const key = binding.properties_key
   const deleteByKey = (text: string) =>
     client.delete(`${toBindingPath(binding)}/${encodeURIComponent(text)}`).catch(ignoreStatus(404))
   // The broker treats the routing keys `null` and `undefined` as missing, unless a letter is percent-encoded

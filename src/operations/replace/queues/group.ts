@@ -165,19 +165,22 @@ export async function declareQueue(
   }
 }
 
-/** Larger groups are faster, because their queues share waits, but need more temporary queues at a time. */
-const maxGroupSize = 100
+/**
+ * Larger groups are faster, because a queue waits to become durable while the later ones are declared. But they need more
+ * temporary queues at a time, and take longer to finish after Ctrl-C.
+ */
+const maxGroupSize = 250
 
 /**
- * Splits queues into groups. Those with `discardsIfUnavailable` are grouped separately: they are deleted in an early
+ * Splits queues into groups of similar size. Those with `discardsIfUnavailable` are grouped separately: they are deleted in an early
  * phase, and would be missing until the messages of all other queues had been moved.
  */
-export function splitIntoGroups(items: readonly ReplacementItem[], size = maxGroupSize): ReplacementItem[][] {
-  return groupValues(items, (item) => item.discardsIfUnavailable === true).flatMap((similarItems) =>
-    Array.from({length: Math.ceil(similarItems.length / size)}, (_, index) =>
-      similarItems.slice(index * size, (index + 1) * size),
-    ),
-  )
+export function splitIntoGroups(items: readonly ReplacementItem[], maxSize = maxGroupSize): ReplacementItem[][] {
+  return groupValues(items, (item) => item.discardsIfUnavailable === true).flatMap((similarItems) => {
+    const count = Math.ceil(similarItems.length / maxSize)
+    const startOf = (index: number) => Math.ceil((index * similarItems.length) / count)
+    return Array.from({length: count}, (_, index) => similarItems.slice(startOf(index), startOf(index + 1)))
+  })
 }
 
 /**

@@ -7,6 +7,7 @@ import {clock, sleepUntil} from '../../../lib/clock.js'
 import {groupBy} from '../../../lib/collections.js'
 import {pluralize} from '../../../lib/text.js'
 import {listLastingNames} from '../../../model/lasting_exchanges.js'
+import type {Queue} from '../../../model/queue.js'
 import {QueueUnavailable} from '../../../model/queue_counts.js'
 import type {Retention} from '../../../model/retention.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
@@ -46,14 +47,11 @@ export async function restoreQueues(
   moveBacklog: BacklogMover = (member, guard) => moveMemberMessages(group, member, 'back', guard),
 ): Promise<void> {
   const {client, vhost} = group
-  await sleepUntil(Math.max(...group.members.map(({durableAt}) => durableAt)))
-  await refreshQueues(group)
-  const unavailableQueues = group.members.some(({hasTempQueue}) => hasTempQueue)
-    ? await listUnavailable(client, vhost)
-    : []
+  const unavailableQueues = await inspectDestinations(group)
   const findLoss = await loadDestinations(group, 'live')
   await group.forEach(group.members, async (member) => {
     const {item, queue, tempQueue} = member
+    await sleepUntil(member.durableAt)
     if (!queue) throw queues.notFoundError(vhost, item.name)
     await restoreSavedBindings(group, member)
     if (!member.hasTempQueue) return
@@ -65,6 +63,23 @@ export async function restoreQueues(
     if (reason) throw createLeftoverError(group, member, reason, await fetchMovableCount(client, tempQueue))
     await moveRemainingMessages(group, member)
   })
+}
+
+/**
+ * Calls `refreshQueues` once the first member is durable, and returns the unavailable queues. A queue that is not durable
+ * yet may not be listed properly either, so anything unusual is read again when all are.
+ */
+async function inspectDestinations(group: QueueGroup): Promise<Queue[]> {
+  const {client, vhost, members} = group
+  const inspectAt = async (time: number) => {
+    await sleepUntil(time)
+    await refreshQueues(group)
+    return members.some(({hasTempQueue}) => hasTempQueue) ? listUnavailable(client, vhost) : []
+  }
+  const times = members.map(({durableAt}) => durableAt)
+  const isEarly = Math.max(...times) > Math.max(clock.now(), Math.min(...times))
+  const unavailable = await inspectAt(Math.min(...times))
+  return isEarly && (unavailable.length > 0 || !members.every(isReplaced)) ? inspectAt(Math.max(...times)) : unavailable
 }
 
 /** Returns why the messages were not moved, as a clause; `undefined` on success. */

@@ -1,8 +1,9 @@
-import {beforeEach, describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it, vi} from 'vitest'
 import {HttpClient} from '../../../../src/client/http/client.js'
 import {countBy} from '../../../../src/lib/collections.js'
 import {replaceAll} from '../../../../src/operations/replace/index.js'
 import {type ReplacementItem, temporaryObjectName} from '../../../../src/operations/replace/item.js'
+import {splitIntoGroups} from '../../../../src/operations/replace/queues/group.js'
 import {countAdditionalQueues} from '../../../../src/operations/replace/requirements.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {createTestContext} from '../../../helpers/context.js'
@@ -106,6 +107,16 @@ describe('the cost of convert_queues', {timeout: 120_000}, () => {
   })
 })
 
+it.each([
+  [250, [250]],
+  [251, [126, 125]],
+  [1001, [201, 200, 200, 200, 200]],
+])('%i queues form groups of %j', (count, sizes) => {
+  const items = Array.from({length: count}, (_, index) => addQueue(`q${index}`))
+  const groups = splitIntoGroups(items)
+  expect([groups.map(({length}) => length), groups.flat()]).toEqual([sizes, items])
+})
+
 describe('a group of queues', {timeout: 120_000}, () => {
   it('has a temporary queue only for messages or bindings, and shovels only for messages', async () => {
     await replace([addQueue('full', 2), addQueue('bound'), addQueue('unbound', 0, {isBound: false})])
@@ -152,6 +163,41 @@ describe('a group of queues', {timeout: 120_000}, () => {
       [1300, 1300],
       [1300, 1300],
     ])
+  })
+
+  it('restores a queue once it is durable, without waiting for a later one', async () => {
+    const [declaredAt, ages] = [new Map<string, number>(), new Map<string, number>()]
+    const names = Array.from({length: 9}, (_, at) => `q${at}`)
+    for (const name of names) {
+      broker.on(new RegExp(`^PUT /queues/${name}$`), () => {
+        if (name === 'q8') vi.advanceTimersByTime(1000)
+        declaredAt.set(name, Date.now())
+      })
+      broker.on(
+        new RegExp(`^POST /bindings/.*/q/${name}$`),
+        () => void ages.set(name, Date.now() - Number(declaredAt.get(name))),
+      )
+    }
+    await replace(names.map((name) => addQueue(name)))
+    expect([ages.get('q0'), ages.get('q8')]).toEqual([1300, 1300])
+  })
+
+  it.each([
+    [false, {early: 'done', late: 'done'}],
+    [true, expect.stringContaining('is down')],
+  ])('gives a queue that is down in its first second time to start, staying down: %s', async (staysDown, result) => {
+    let declaredAt = Number.POSITIVE_INFINITY
+    broker.on(/^PUT \/queues\/late$/, () => {
+      vi.advanceTimersByTime(1000)
+      declaredAt = Date.now()
+    })
+    broker.on(/^GET \/queues$/, () => {
+      const isDown = Date.now() >= declaredAt && (staysDown || Date.now() < declaredAt + 1300)
+      Object.assign(broker.queues.get('late') ?? {}, {overrides: isDown ? {state: 'down'} : {}})
+    })
+    const outcome = await replace([addQueue('early'), addQueue('late')]).catch(String)
+    expect(outcome).toEqual(result)
+    expect(broker.writes.some((request) => /^POST \/bindings\/.*\/q\/late$/.test(request))).toBe(!staysDown)
   })
 
   it('keeps a message that reaches the temporary queue of an empty queue', async () => {
