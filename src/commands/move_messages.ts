@@ -12,7 +12,7 @@ import {ignoreError, ToolError, UsageError} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
 import {type Backlog, countBacklog} from '../operations/messages/move/backlog.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
-import {fetchMoveDestination, type MoveDestination} from '../operations/messages/move/destination.js'
+import {chooseMovePeek, fetchMoveDestination, type MoveDestination} from '../operations/messages/move/destination.js'
 import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
 import {assertSelectsHeaders, countSelected, type HeaderFilter} from '../operations/messages/move/header_filter.js'
 import {moveRequirements, sortingRequirements} from '../operations/messages/move/move.js'
@@ -121,7 +121,8 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
   async #move(source: MoveSource, destinationRef: ResourceRef) {
     const {count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed, 'routing-key': routingKey} = this.flags
     const filter = this.#filter
-    const backlog = await countBacklog(this.client, this.context, source, count)
+    const choosePeek = () => chooseMovePeek(this.client, destinationRef)
+    const backlog = await countBacklog(this.client, this.context, source, count, choosePeek)
     const ready = Math.min(backlog.messages_ready, count)
     if (filter && ready > 0 && !isLossAllowed) await assertSelectsHeaders(filter, backlog)
     const selected = filter && ready > 0 ? await countSelected(filter, backlog, ready) : ready

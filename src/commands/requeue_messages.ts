@@ -13,7 +13,7 @@ import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/mo
 import {assertSelectsHeaders, type HeaderFilter} from '../operations/messages/move/header_filter.js'
 import {sortingRequirements} from '../operations/messages/move/move.js'
 import {planPace} from '../operations/messages/move/pacer.js'
-import {type Doubts, previewRequeue, requeueMessages} from '../operations/messages/move/requeue.js'
+import {chooseRequeuePeek, type Doubts, previewRequeue, requeueMessages} from '../operations/messages/move/requeue.js'
 import {findShortfall, summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source.js'
 import {assertKeepsAmqp10Messages} from '../operations/state/amqp10.js'
@@ -99,7 +99,8 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
   async #requeue(source: MoveSource) {
     const {count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed, yes} = this.flags
     const filter = this.#filter
-    const backlog = await countBacklog(this.client, this.context, source, count)
+    const choosePeek = () => chooseRequeuePeek(this.client, source, {filter, mayAsk: !yes})
+    const backlog = await countBacklog(this.client, this.context, source, count, choosePeek)
     const total = Math.min(backlog.messages_ready, count)
     if (filter && total > 0 && !isLossAllowed) await assertSelectsHeaders(filter, backlog)
     if (total === 0 && !this.isDryRun) await assertNoOtherMove(this.client, source)

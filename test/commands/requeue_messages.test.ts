@@ -83,20 +83,46 @@ describe('requeue_messages', () => {
     expect(['orders', 'mails', 'failed'].map(broker.getPayloads)).toEqual([['old'], ['from mails'], ['from orders']])
   })
 
-  it('does not peek at the dead letters in a quorum queue if they have kept their keys', async () => {
-    broker.addExchange('dlx', 'fanout')
-    broker.bind('dlx', 'failed')
-    for (const name of ['orders', 'mails']) broker.addQueue(name, [], {'x-dead-letter-exchange': 'dlx'})
-    broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')], {'x-queue-type': 'quorum'})
-    expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
-    expect(broker.writes).not.toContain('POST /queues/failed/get')
-  })
+  it.each([
+    ['only counts, by the first message,', {}, [1]],
+    ['does not peek at', {'x-max-length': 5, 'x-overflow': 'reject-publish'}, []],
+  ])(
+    '%s the dead letters in a quorum queue if they have kept their keys, for origins with %j',
+    async (_, limit, peeks) => {
+      const counts: unknown[] = []
+      broker.on(/^POST \/queues\/failed\/get/, ({count}) => void counts.push(count))
+      broker.addExchange('dlx', 'fanout')
+      broker.bind('dlx', 'failed')
+      for (const name of ['orders', 'mails']) broker.addQueue(name, [], {'x-dead-letter-exchange': 'dlx', ...limit})
+      broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')], {'x-queue-type': 'quorum'})
+      expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
+      expect(counts).toEqual(peeks)
+    },
+  )
 
   it('returns dead letters that the API cannot read', async () => {
     broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')])
     broker.on(/^POST \/queues/, () => [500])
     expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
     expect(['orders', 'mails'].map(broker.getPayloads)).toEqual([['from orders'], ['from mails']])
+  })
+
+  it.each([
+    ['classic', 40, 41],
+    // The first chunk finds the origins.
+    ['quorum', 40, 83],
+    ['classic', 2, 15],
+  ])('takes few shovels for 5,000 messages in a %s queue with %i origins', async (type, originCount, shovelCount) => {
+    broker.addExchange('dlx', 'fanout')
+    broker.bind('dlx', 'failed')
+    for (const name of ['orders', 'mails']) broker.queues.delete(name)
+    const names = Array.from({length: originCount}, (_, index) => `origin-${index}`)
+    for (const name of names) broker.addQueue(name, [], {'x-dead-letter-exchange': 'dlx'})
+    const messages = Array.from({length: 5000}, (_, index) => deadLetter(`origin-${index % originCount}`))
+    broker.addQueue('failed', messages, {'x-queue-type': type})
+    expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
+    expect(new Set(names.map((name) => broker.getPayloads(name)?.length))).toEqual(new Set([5000 / originCount]))
+    expect(broker.startedShovels).toHaveLength(shovelCount)
   })
 
   it('adds up the counts of several chunks', async () => {

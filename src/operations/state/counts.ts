@@ -210,7 +210,8 @@ async function fetchCounts(client: HttpClient, vhost: string, names: string[], s
   return new Map(names.map((name, index) => [name, toVolume(name, records[index])]))
 }
 
-const isSameDepth = (a: QueueDepth, b: QueueDepth) => a.messages === b.messages && a.messages_ready === b.messages_ready
+export const isSameDepth = (a: QueueDepth, b: QueueDepth): boolean =>
+  a.messages === b.messages && a.messages_ready === b.messages_ready
 
 /** Returns the number of ready messages in a queue. */
 export async function fetchMovableCount(client: HttpClient, queue: ResourceRef): Promise<number> {

@@ -3,10 +3,10 @@ import {DryRunEnd} from '../../../client/http/guards.js'
 import {clock} from '../../../lib/clock.js'
 import {ignoreError} from '../../../lib/errors.js'
 import type {Context} from '../../../output/context.js'
-import {fetchDepth, fetchFreshDepth, type QueueDepth} from '../../state/counts.js'
+import {fetchDepth, fetchFreshDepth, isSameDepth, type QueueDepth} from '../../state/counts.js'
 import {describeDelayed} from '../../state/delayed_messages.js'
 import {readAlone} from './claim.js'
-import {type Sample, Sampler} from './sample.js'
+import {type CountingPeek, type Sample, Sampler} from './sample.js'
 import {type MoveSource, mayHaveConsumers} from './source.js'
 
 /** What is known of the messages in a source before a move. */
@@ -15,6 +15,8 @@ export interface Backlog extends QueueDepth {
   since: number
   /** Whether the counts are those of the last tick, so that a client may have taken messages since. */
   isStale?: boolean
+  /** Set if a peek has made the count. The queue keeps reporting these counts instead until its next tick. */
+  reported?: QueueDepth
   /** Says, as sentences, that some of the wanted messages are delayed, and so cannot be moved. */
   delayed?: string
   /** Peeks at the first of the wanted messages, unless an earlier call has. */
@@ -25,11 +27,11 @@ export interface Backlog extends QueueDepth {
 /**
  * Counts the messages in the source of a move.
  *
- * For a quorum queue, it normally waits for a tick. A move that raises the delivery limit waits for one at its end, so
- * it skips this wait if the queue reports at least `wanted` ready messages, or reports one and a peek finds one. A peek
- * marks messages as redelivered, so it is not used for more.
+ * A quorum queue reports its counts only at each tick. A move that raises the delivery limit waits for one at its end, so
+ * it need not wait here if the queue reports at least `wanted` ready messages, or if a peek can count them.
  *
  * @param wanted the number of messages to move; `Infinity` for all
+ * @param choosePeek returns `undefined` if the count is not worth a peek
  * @throws ToolError as `fetchDepth` does
  */
 export async function countBacklog(
@@ -37,6 +39,7 @@ export async function countBacklog(
   context: Context,
   source: MoveSource,
   wanted: number,
+  choosePeek: () => Promise<CountingPeek | undefined>,
 ): Promise<Backlog> {
   const since = clock.now()
   const sampler = new Sampler(client, context, source, wanted)
@@ -51,6 +54,12 @@ export async function countBacklog(
     if (last.messages_ready >= wanted) return {...toBacklog(last), isStale: true}
     const isSingle = last.messages === 1 && last.messages_ready === 1
     if (isSingle && (await sampler.fetch(1)).messages[0]?.message_count === 0) return toBacklog(last)
+    // A peek counts neither unacknowledged nor delayed messages.
+    const isAllReady =
+      last.messages === last.messages_ready && !('delayed-retry-type' in source.temporaryPolicy.definition)
+    const peek = isAllReady ? await choosePeek() : undefined
+    const count = peek && (await sampler.countReady(peek))
+    if (count) return {...toBacklog({...last, messages: count, messages_ready: count}), reported: last}
   }
   const activity = {kind: 'work', describe: () => `Counting the messages in '${source.name}'`} as const
   const depth = await context.io.withProgress(activity, () => countUndisturbed(client, context, source, wanted))
@@ -58,6 +67,12 @@ export async function countBacklog(
   if (!reason) return toBacklog(depth)
   const delayed = `${reason}, and will remain in '${source.name}'. Run the command again after the delay.`
   return {...toBacklog(depth), delayed}
+}
+
+/** Fetches the counts of the source of a move, or returns those of `backlog` if the queue has yet to catch up with them. */
+export async function fetchSourceDepth(client: HttpClient, source: MoveSource, backlog: Backlog): Promise<QueueDepth> {
+  const depth = await fetchDepth(client, source)
+  return backlog.reported && isSameDepth(depth, backlog.reported) ? backlog : depth
 }
 
 /** Counts again if the peek of another move may have held some of the wanted messages, which would then stay behind. */

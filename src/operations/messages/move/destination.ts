@@ -1,10 +1,12 @@
 import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
+import {isAvailable} from '../../../model/queue_counts.js'
 import type {Expiry} from '../../../model/risks/arrivals.js'
+import {findArrivalRisks} from '../../../model/risks/arrivals.js'
 import {isExempt} from '../../../model/risks/exemptions.js'
 import {describeRisk, type Risk} from '../../../model/risks/risk.js'
-import type {VhostState} from '../../../model/vhost_state.js'
+import {unknownVolume, type VhostState} from '../../../model/vhost_state.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {loadVhost, type Needs} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
@@ -15,7 +17,7 @@ import {listExpiries} from './expiry.js'
 import {smallestSelection} from './header_filter.js'
 import {assertSurvivesNodeFailure} from './node_failures.js'
 import type {MoveRequest} from './request.js'
-import {refuseUnread} from './sample.js'
+import {type CountingPeek, refuseUnread} from './sample.js'
 import {fetchAvailableQueue} from './source.js'
 
 /** The checks of the destination queues, which a move repeats as it goes on. */
@@ -67,7 +69,7 @@ export async function fetchMoveDestination(
   if (total > 0) await warnOfDeniedConsumers(client, queueRef)
   return {
     ...queueRef,
-    mayReject: state.possibleRetentions(name).some((each) => !each.dropsOldest),
+    mayReject: mayReject(state, name),
     fetchCapacity: (since) => fetchMinCapacity(client, state, [name], {since}),
     async findLoss(messages) {
       if (isLossAllowed) return undefined
@@ -77,6 +79,24 @@ export async function fetchMoveDestination(
     },
   }
 }
+
+/** Chooses the peek that counts the source of a move to one queue. */
+export async function chooseMovePeek(
+  client: HttpClient,
+  {vhost, name}: ResourceRef,
+): Promise<CountingPeek | undefined> {
+  return keepsAnyVolume(await loadVhost(client, vhost, {queues: [name]}), name, 'move') ? 'head' : undefined
+}
+
+/** Whether a queue is available, and would accept and keep any number of messages. */
+export function keepsAnyVolume(state: VhostState, name: string, operation: 'move' | 'requeue'): boolean {
+  const queue = state.findQueue(name)
+  if (!queue || !isAvailable(queue) || mayReject(state, name)) return false
+  return findArrivalRisks(state, name, unknownVolume).every((risk) => isExempt(operation, risk))
+}
+
+const mayReject = (state: VhostState, name: string): boolean =>
+  state.possibleRetentions(name).some((each) => !each.dropsOldest)
 
 type CheckedMove = MoveRequest & {expiries: readonly Expiry[]}
 

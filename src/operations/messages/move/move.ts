@@ -11,7 +11,7 @@ import type {Io} from '../../../output/io.js'
 import type {Requirements} from '../../preflight.js'
 import {fetchDepth, fetchRejectedCount, type InitialDepths} from '../../state/counts.js'
 import {generateMoveName} from '../../temporary.js'
-import type {Backlog} from './backlog.js'
+import {type Backlog, fetchSourceDepth} from './backlog.js'
 import {raiseDeliveryLimit, restoreDeliveryLimit} from './delivery_limit.js'
 import type {DestinationChecks, MoveDestination} from './destination.js'
 import {dataLossError, withRouteCleanup} from './errors.js'
@@ -64,6 +64,10 @@ export const createResult = (total: number): MoveResult => ({
 /** A shovel that restarts after a failure resets its count, so it may move up to this many extra messages. */
 const defaultChunkSize = 1000
 
+/** Each chunk takes another shovel for each queue that it is delivered to, so chunks for many queues are larger. */
+const toChunkSize = ({targetCount}: TemporaryRoute): number =>
+  Math.min(Math.max(defaultChunkSize, 250 * targetCount), 10 * defaultChunkSize)
+
 /** Thrown to prevent the start of a shovel whose messages no longer fit into the destination. */
 class CapacityShrank extends Error {}
 
@@ -75,9 +79,9 @@ class CapacityShrank extends Error {}
  *   after the first chunk; see also `moveChunk`
  */
 export async function moveMessages(client: HttpClient, io: Io, options: MoveOptions): Promise<MoveResult> {
-  const {source, queue} = options
+  const {source, queue, backlog} = options
   const move = new Move(client, io, options, {
-    source: await fetchDepth(client, source),
+    source: await fetchSourceDepth(client, source, backlog),
     destination: queue?.mayReject ? await fetchDepth(client, queue) : undefined,
   })
   const raisedLimit = {close: () => restoreDeliveryLimit(client, source, move.shovelName)}
@@ -175,9 +179,8 @@ class Move {
 
   async #moveChunks(): Promise<void> {
     const {client, result, options} = this
-    const largestChunk = await this.#planLargestChunk()
     while (!this.#isFinished && !options.signal.aborted) {
-      const chunk = await this.#planNextChunk(largestChunk)
+      const chunk = await this.#planNextChunk(await this.#planLargestChunk())
       if (!chunk) break
       const movedBefore = result.moved
       const transferred = await this.#transferChunk(chunk).catch(ignoreError(CapacityShrank))
@@ -194,12 +197,12 @@ class Move {
 
   /** One shovel moves all messages if each further one could drop, delay or duplicate some, or if the route paces them. */
   async #planLargestChunk(): Promise<Chunk> {
-    const {source, filter, pacer} = this.options
+    const {source, route, filter, pacer} = this.options
     const {total} = this.result
     const isCancellable = total > defaultChunkSize && (await mayMissAcknowledgements(this.client, source))
     // Each shovel requeues the messages that it has prefetched beyond its chunk.
     const isSingle = source.risk || source.retryDelay || isCancellable || (filter && pacer)
-    return {size: isSingle ? total : defaultChunkSize, isCancellable}
+    return {size: isSingle ? total : toChunkSize(route), isCancellable}
   }
 
   /**
@@ -221,7 +224,7 @@ class Move {
     const {client, result, shovelName} = this
     const {source, queue, route, routingKey, signal} = this.options
     await raiseDeliveryLimit(client, source)
-    const depth = await fetchDepth(client, source)
+    const depth = await fetchSourceDepth(client, source, this.options.backlog)
     // A quorum queue may still count the previous chunk, so that a shovel that never starts would seem to have moved it.
     const maxCount = source.type === 'quorum' ? this.initial.source.messages - result.moved : depth.messages
     const initialDepth = {...depth, messages: Math.min(depth.messages, maxCount)}

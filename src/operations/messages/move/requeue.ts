@@ -13,7 +13,7 @@ import type {Context} from '../../../output/context.js'
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
 import {listPermissionWarnings, planDeliveries} from '../lasting_exchange.js'
-import type {DestinationChecks} from './destination.js'
+import {type DestinationChecks, keepsAnyVolume} from './destination.js'
 import {dataLossError, withRouteCleanup} from './errors.js'
 import {type HeaderFilter, selectMessages, smallestSelection} from './header_filter.js'
 import {createResult, type MoveOptions, moveMessages} from './move.js'
@@ -22,7 +22,8 @@ import {chooseKey, type KeyChoice} from './original_keys.js'
 import {Origins} from './origins.js'
 import {RequeueRoute} from './requeue_route.js'
 import type {MoveResult} from './route.js'
-import type {Sample} from './sample.js'
+import type {CountingPeek, Sample} from './sample.js'
+import type {MoveSource} from './source.js'
 
 /** The origins to which messages return only if the user confirms them, by the reason. */
 export interface Doubts {
@@ -72,6 +73,36 @@ export async function requeueMessages(
 export const previewRequeue = async (client: HttpClient, context: Context, options: RequeueOptions) =>
   (await Requeue.load(client, context, options)).preview()
 
+interface SampleNeeds {
+  filter: HeaderFilter | undefined
+  /** Whether doubtful origins must be confirmed. */
+  mayAsk: boolean
+}
+
+/** Chooses the peek that counts the source of a requeue. */
+export async function chooseRequeuePeek(
+  client: HttpClient,
+  source: MoveSource,
+  needs: SampleNeeds,
+): Promise<CountingPeek | undefined> {
+  const state = await loadVhost(client, source.vhost, {queues: 'all', exchanges: 'all'})
+  const origins = new Origins(state, source.name)
+  if (needsSample(state, origins, source, needs)) return 'sample'
+  const isSafe = (name: string) => keepsAnyVolume(state, name, origins.deadLettersHere(name) ? 'requeue' : 'move')
+  return origins.expected.every(isSafe) ? 'head' : undefined
+}
+
+/**
+ * Whether to read the first messages, so that their origins and keys can be checked and confirmed before any change. A
+ * peek at a quorum queue counts as a delivery, so it is made only where it can decide a question or a key.
+ */
+function needsSample(state: VhostState, origins: Origins, {type}: MoveSource, {filter, mayAsk}: SampleNeeds): boolean {
+  const {expected} = origins
+  if (expected.some((name) => chooseKey(state, origins, name, undefined) !== 'unchanged')) return true
+  if (type === 'quorum') return mayAsk && expected.length === 0
+  return filter !== undefined || expected.length !== 1
+}
+
 /** `max-length` does not prevent a requeue, which moves only what fits or, with --header, checks each delivery. */
 const isLengthRisk = ({cause}: Risk) => cause === 'max-length'
 
@@ -112,10 +143,11 @@ class Requeue {
   }
 
   async run(): Promise<RequeueResult> {
-    const {total, filter, backlog} = this.options
+    const {source, total, filter, backlog, confirm} = this.options
     const {expected} = this.#origins
     if (total === 0) return this.#leaveAll(0)
-    const sample = this.#needsSample ? await backlog.fetchSample() : undefined
+    const isSampled = needsSample(this.state, this.#origins, source, {filter, mayAsk: confirm !== undefined})
+    const sample = isSampled ? await backlog.fetchSample() : undefined
     this.#sample = sample && {...sample, messages: selectMessages(sample.messages, filter)}
     const selected = sample?.messages.length ? this.#sample?.messages : undefined
     const findOrigin = (message: ReceivedMessage) => this.#origins.find(getProperties(message).headers ?? {})?.queue
@@ -125,18 +157,6 @@ class Requeue {
     const isRefused = rekeyed.length > 0 || (expected.length === 0 && untrusted.length > 0)
     if (approved.length === 0 && (sample?.isComplete || isRefused)) return this.#leaveAll(selected?.length ?? total)
     return this.#move(approved, selected?.length)
-  }
-
-  /**
-   * Whether to read the first messages, so that their origins and keys can be checked and confirmed before any change. A
-   * peek at a quorum queue counts as a delivery, so it is made only where it can decide a question or a key.
-   */
-  get #needsSample(): boolean {
-    const {source, filter, confirm} = this.options
-    const {expected} = this.#origins
-    if (expected.some((name) => this.#chooseKey(name) !== 'unchanged')) return true
-    if (source.type === 'quorum') return confirm !== undefined && expected.length === 0
-    return filter !== undefined || expected.length !== 1
   }
 
   #chooseKey = (queue: string): KeyChoice => chooseKey(this.state, this.#origins, queue, this.#sample)

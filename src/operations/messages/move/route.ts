@@ -147,6 +147,11 @@ export class TemporaryRoute {
     await bindings.create(this.#client, {...binding, routing_key: routingKey, arguments: args})
   }
 
+  /** The number of queues to which the route is known to lead. */
+  get targetCount(): number {
+    return 1
+  }
+
   /** Checks that the route is intact, and calls `runShovel` to move one chunk. */
   async carry(runShovel: () => Promise<ShovelOutcome>, _signal: AbortSignal): Promise<ShovelOutcome> {
     await this.assertOpen()

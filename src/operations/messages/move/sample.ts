@@ -21,6 +21,14 @@ export interface Sample {
 }
 
 /**
+ * The peek that counts a quorum queue ahead of its tick. Each peek counts as a delivery, so there are only two cases:
+ * - `sample`: the checks take the sample anyway.
+ * - `head`: the first message alone, if the destinations accept and keep any number. A move that they might refuse leaves
+ *   the source untouched, and rejected messages show only in the counts that the source reports.
+ */
+export type CountingPeek = 'sample' | 'head'
+
+/**
  * Returns the most messages that a sample has. The time that a classic queue takes to requeue them grows with the square
  * of their number, and a quorum queue shuffles more than 32 (seen on 4.2.5).
  */
@@ -45,6 +53,7 @@ export class Sampler {
   /** How many more deliveries than those of a move without --rate each of these messages has left. */
   spareDeliveries = 0
   #peeking: Promise<Omit<Sample, 'isComplete'>> | undefined
+  #peekingAtHead: Promise<Omit<Sample, 'isComplete'>> | undefined
 
   /** @param wanted the number of messages to move; `Infinity` for all */
   constructor(
@@ -68,7 +77,14 @@ export class Sampler {
 
   /** Sets `minPrefetchCount` by the smallest possible peek, unless there is a sample. Do not call `fetch` afterwards. */
   async findRedelivered(): Promise<void> {
-    if (this.source.type === 'quorum') await (this.#peeking ?? this.#peek(1))
+    if (this.source.type === 'quorum') await (this.#peeking ?? this.#peekingAtHead ?? this.#peek(1))
+  }
+
+  /** Counts the ready messages of a quorum queue; `undefined` if there is none, or if the peek is not possible. */
+  async countReady(peek: CountingPeek): Promise<number | undefined> {
+    if (peek === 'head') this.#peekingAtHead = this.#peek(1)
+    const [first] = (await (this.#peekingAtHead ?? this.fetch(1))).messages
+    return first && first.message_count + 1
   }
 
   async #peek(size: number): Promise<Omit<Sample, 'isComplete'>> {

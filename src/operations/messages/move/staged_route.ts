@@ -93,6 +93,10 @@ export class StagedRoute extends TemporaryRoute {
     this.sortingExchange = options.filter ? `${this.name}-selected` : this.name
   }
 
+  override get targetCount(): number {
+    return this.#lanes.length
+  }
+
   get returnedCount(): number {
     return this.returned.unselected + this.returned.unmatched
   }

@@ -39,6 +39,27 @@ describe('a move out of a quorum queue', () => {
     expect([listWaits(), broker.leftovers]).toEqual([['after'], []])
   })
 
+  it.each([0, 2, 3, 5])('moves all 3 messages before the tick if the last count is %i', async (count) => {
+    broker.addQueue('a', createMessages(3), quorum).overrides = {messages: count, messages_ready: count}
+    expect((await move()).stdout).toBe('3 messages moved\n')
+    expect([listWaits(), broker.getPayloads('b'), broker.leftovers]).toEqual([['after'], ['m1', 'm2', 'm3'], []])
+  })
+
+  it.each([
+    ['is missing', 'c', 65],
+    ['is too short', 'b', 2],
+  ])('does not touch the source if the destination %s', async (_, destination, exitCode) => {
+    broker.addQueue('b', [], {...quorum, 'x-max-length': 1})
+    expect(await run('move_messages', 'a', destination)).toMatchObject({exitCode})
+    expect(broker.writes).toEqual([])
+  })
+
+  it('waits for the tick if some messages are unacknowledged', async () => {
+    broker.addQueue('a', createMessages(2), quorum).overrides = {messages: 3, messages_unacknowledged: 1}
+    await move()
+    expect(listWaits()[0]).toBe('before')
+  })
+
   it.each([{'x-max-length': 100}, {'x-max-length': 100, 'x-overflow': 'reject-publish'}])(
     'counts a destination with %j in the same tick as the source',
     async (args) => {
