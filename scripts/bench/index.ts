@@ -9,6 +9,7 @@ import {measureDefinitions} from './definitions.js'
 import {measureEveryday} from './everyday.js'
 import {getHyperfineVersion} from './hyperfine.js'
 import {measureListing} from './listing.js'
+import {messageTables} from './messages/tables.js'
 import {measureScale} from './scale.js'
 import {builds} from './subjects.js'
 
@@ -32,6 +33,7 @@ const tables: Record<string, (broker: Broker) => Promise<string>> = {
   'Definitions with 10,000 queues and 10,000 bindings': (broker) => measureDefinitions(broker, nodePath, 10_000),
   'A large broker': (broker) => measureScale(broker, nodePath),
   'Conversion to quorum queues': (broker) => measureConversion(broker, nodePath, conversions),
+  ...messageTables(nodePath),
 }
 
 /**

@@ -8,10 +8,14 @@ type Argv = readonly [nodePath: string, ...args: string[]]
 export interface Usage {
   /** Wall-clock time. */
   seconds: number
+  /** User and system time of all threads. */
+  cpuSeconds: number
   /** The maximum resident set size. */
   memoryMb: number
   /** The number of HTTP requests that undici has sent. */
   requestCount: number
+  /** How many of those requests have declared a shovel. */
+  shovelCount: number
 }
 
 /** Runs a Node.js program once. @throws Error unless it exits with 0 */
@@ -22,10 +26,14 @@ export function measureUsage([nodePath, ...args]: Argv, env: NodeJS.ProcessEnv):
     const resultFile = join(directory, 'usage.json')
     writeFileSync(
       hook,
-      `let requestCount = 0
-require('node:diagnostics_channel').subscribe('undici:request:create', () => requestCount++)
+      `let [requestCount, shovelCount] = [0, 0]
+require('node:diagnostics_channel').subscribe('undici:request:create', ({request}) => {
+  requestCount++
+  if (request.method === 'PUT' && request.path.startsWith('/api/parameters/shovel/')) shovelCount++
+})
 process.on('exit', () => {
-  const usage = {memoryMb: process.resourceUsage().maxRSS / 1024, requestCount}
+  const {maxRSS, userCPUTime, systemCPUTime} = process.resourceUsage()
+  const usage = {cpuSeconds: (userCPUTime + systemCPUTime) / 1e6, memoryMb: maxRSS / 1024, requestCount, shovelCount}
   require('node:fs').writeFileSync(${JSON.stringify(resultFile)}, JSON.stringify(usage))
 })
 `,
