@@ -104,6 +104,6 @@ function countDeliveries(message: ReceivedMessage): number {
 export function fingerprintMessage(message: ReceivedMessage): string {
   const {headers, ...properties} = getProperties(message)
   const {exchange, routing_key, payload} = message
-  const content = [exchange, routing_key, payload, properties, omitDeliveryCounts(headers)] as Json
-  return createHash('sha256').update(toCanonicalJson(content)).digest('base64')
+  const content = [exchange, routing_key, properties, omitDeliveryCounts(headers)] as Json
+  return createHash('sha256').update(toCanonicalJson(content)).update(payload).digest('base64')
 }
