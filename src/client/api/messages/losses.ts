@@ -60,6 +60,11 @@ export function omitUnpublishable(table: JsonObject): JsonObject {
 
 /** The largest request body that every RabbitMQ version accepts. */
 const maxRequestBytes = 8_000_000
+const maxPayloadBytes = maxRequestBytes - 100_000
+
+/** A character takes at most six bytes in JSON, so most payloads need not be serialised. */
+const isTooLargeToPublish = (payload: string): boolean =>
+  6 * payload.length + 2 > maxPayloadBytes && Buffer.byteLength(JSON.stringify(payload)) > maxPayloadBytes
 
 /** Returns why republishing a message as the current user may fail or alter it, or `undefined` if no reason is known. */
 export async function findRestoreBlocker(client: HttpClient, message: ReceivedMessage): Promise<string | undefined> {
@@ -78,8 +83,7 @@ export async function findRestoreBlocker(client: HttpClient, message: ReceivedMe
       (name === 'x-death' ? undefined : findProblem(value, describeAmbiguousNumber))
     if (reason) return `its header '${name}' ${reason}`
   }
-  if (Buffer.byteLength(JSON.stringify(payload)) + 100_000 > maxRequestBytes)
-    return 'it is larger than the 8 MB that the management API can publish'
+  if (isTooLargeToPublish(payload)) return 'it is larger than the 8 MB that the management API can publish'
   const {user_id: user} = properties
   return user === undefined || user === (await session.whoami(client)).name
     ? undefined

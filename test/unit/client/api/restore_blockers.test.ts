@@ -30,6 +30,19 @@ it.each<[object, string]>([
   expect(await findRestoreBlocker(connectToMock(), message)).toEqual(expect.stringContaining(reason))
 })
 
+it.each([
+  ['\u0001', expect.stringContaining('larger than')],
+  ['x', undefined],
+])('the size of a payload of %j counts as it is in JSON', async (character, reason) => {
+  const message = {
+    exchange: '',
+    routing_key: 'q',
+    payload: character.repeat(1_316_667),
+    properties: {},
+  } as ReceivedMessage
+  expect(await findRestoreBlocker(connectToMock(), message)).toEqual(reason)
+})
+
 it('a message that is too large for a request cannot be restored', async () => {
   const message = {exchange: '', routing_key: 'q', payload: 'x'.repeat(8_000_000), properties: {}} as ReceivedMessage
   expect(await findRestoreBlocker(connectToMock(), message)).toEqual(expect.stringContaining('larger than'))
