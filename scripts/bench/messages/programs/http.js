@@ -21,7 +21,7 @@ const send = async (method, path, body) => {
 /** Reads each chunk twice, because the API cannot acknowledge a message after it has been saved. */
 async function backup() {
   const descriptor = openSync(task.file, 'wx')
-  const count = Math.min(isQuorum ? 30 : 100, Math.floor(8_000_000 / task.payloadBytes))
+  const count = Math.min(isQuorum ? 30 : 100, Math.floor(4_000_000 / task.payloadBytes))
   /** @param {string} ackmode */
   const get = (ackmode) => send('POST', `/queues/${vhost}/source/get`, {count, ackmode, encoding: 'auto'})
   for (let savedCount = 0; savedCount < task.messageCount; savedCount += count) {

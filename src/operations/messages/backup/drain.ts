@@ -40,7 +40,8 @@ interface PeekResult {
   blocker?: string
 }
 
-const chunkLimits = {messages: 100, bytes: 8_000_000}
+/** A response above 5 MB would make `limitHeapGrowth` collect garbage more often for the rest of the command. */
+const chunkLimits = {messages: 100, bytes: 4_000_000}
 
 /**
  * Removes messages from a queue in chunks. The HTTP API cannot fetch messages and acknowledge them in a later request,
@@ -202,11 +203,13 @@ export class Drain {
   /** Saves `#unsaved` and the `chunk` about to be removed, except what was saved after an earlier peek. */
   async #save(chunk: readonly Received[]): Promise<void> {
     const alreadySaved = new Map(this.#pendingRemoval)
-    const upcoming = chunk.filter((message) => !decrement(alreadySaved, fingerprintMessage(message)))
-    const batch = [...this.#unsaved, ...upcoming]
+    const upcoming = chunk
+      .map((message) => ({message, fingerprint: fingerprintMessage(message)}))
+      .filter(({fingerprint}) => !decrement(alreadySaved, fingerprint))
+    const batch = [...this.#unsaved, ...upcoming.map(({message}) => message)]
     if (batch.length > 0) await this.#options.save(batch)
     this.#unsaved = []
-    for (const message of upcoming) increment(this.#pendingRemoval, fingerprintMessage(message))
+    for (const {fingerprint} of upcoming) increment(this.#pendingRemoval, fingerprint)
     if (this.#options.savesToFile) this.recoveryBuffer.clear()
     else this.recoveryBuffer.trim()
   }

@@ -157,6 +157,18 @@ describe('a drain', () => {
       ...options,
     })
 
+  it('doubles its chunks up to 4 MB, with two requests for each', async () => {
+    const payloads = Array.from({length: 15}, (_, index) => `${index}`.padEnd(1_000_000))
+    broker.addQueue(
+      'orders',
+      payloads.map((payload) => ({payload})),
+    )
+    const counts: unknown[] = []
+    broker.on(/^POST /, ({count}) => void counts.push(count))
+    await createDrain({count: 15}).run()
+    expect(counts).toEqual([1, 1, 2, 2, 4, 4, 4, 4, 4, 4])
+  })
+
   it('starts no removal once it is stopped', async () => {
     broker.addQueue('orders', createMessages(1))
     const drain: Drain = createDrain({count: 1, save: () => drain.stop(new AlreadyReported(130))})
