@@ -3,8 +3,8 @@ import {Pool} from 'undici'
 import {callApi} from '../../test/helpers/broker/api.js'
 import type {Broker} from '../../test/helpers/broker/index.js'
 import {drainQueue, fillQueueByExchange} from '../../test/helpers/live/queue_messages.js'
-import {measureUsage} from './peak_memory.js'
-import {buildEnv, formatAuthorization, program} from './subjects.js'
+import {measureUsage, type Usage} from './peak_memory.js'
+import {buildEnv, builds, formatAuthorization} from './subjects.js'
 import {formatAsMs, formatMegabytes, formatRatio, formatTable} from './table.js'
 
 const vhost = 'conversion'
@@ -75,19 +75,23 @@ export async function measureConversion(broker: Broker, nodePath: string, worklo
   const rows: string[][] = []
   for (const workload of workloads) {
     const floor = await withWorkload(broker, {...workload, messagesPerQueue: 0}, () => timeFloor(broker, workload))
-    const {seconds, requestCount, memoryMb} = await withWorkload(broker, workload, async () => {
-      const argv = [nodePath, program, 'convert_queues', '-p', vhost] as const
-      const usage = measureUsage(argv, buildEnv(broker.url, broker.directory))
-      await assertConverted(broker, workload)
-      return usage
-    })
+    const usages: Usage[] = []
+    for (const build of builds)
+      await withWorkload(broker, workload, async () => {
+        usages.push(
+          measureUsage([nodePath, build, 'convert_queues', '-p', vhost], buildEnv(broker.url, broker.directory)),
+        )
+        await assertConverted(broker, workload)
+      })
+    const formatBuilds = (format: (usage: Usage) => string) => usages.map(format).join(' → ')
     rows.push([
       ...[workload.queueCount, workload.messagesPerQueue].map((count) => count.toLocaleString('en')),
-      ...[floor, seconds].map((duration) => `${duration.toFixed(1)} s`),
-      formatRatio(seconds, floor),
-      formatAsMs(seconds / workload.queueCount),
-      requestCount.toLocaleString('en'),
-      formatMegabytes(memoryMb),
+      `${floor.toFixed(1)} s`,
+      formatBuilds(({seconds}) => `${seconds.toFixed(1)} s`),
+      formatBuilds(({seconds}) => formatRatio(seconds, floor)),
+      formatBuilds(({seconds}) => formatAsMs(seconds / workload.queueCount)),
+      formatBuilds(({requestCount}) => requestCount.toLocaleString('en')),
+      formatBuilds(({memoryMb}) => formatMegabytes(memoryMb)),
     ])
   }
   const header = [
