@@ -210,6 +210,7 @@ async function fetchCounts(client: HttpClient, vhost: string, names: string[], s
   return new Map(names.map((name, index) => [name, toVolume(name, records[index])]))
 }
 
+/** Whether two reports have the same total and the same number of ready messages. */
 export const isSameDepth = (a: QueueDepth, b: QueueDepth): boolean =>
   a.messages === b.messages && a.messages_ready === b.messages_ready
 

@@ -152,7 +152,7 @@ export async function remove(client: HttpClient, binding: BindingIdentity): Prom
   if (existing) await removeListed(client, {...binding, properties_key: existing.properties_key})
 }
 
-/** Like `remove`, for a binding from a listing, which needs no lookup. */
+/** Like `remove`, for a binding from a listing, which has its key: `DELETE /api/bindings/…/{properties_key}`. */
 export async function removeListed(client: HttpClient, binding: Binding & {vhost: string}): Promise<void> {
   for (const name of [binding.source, binding.destination]) session.assertNoNewline(name)
   // The broker derives `properties_key` from the routing key and a hash of the arguments.
