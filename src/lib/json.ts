@@ -54,8 +54,8 @@ export async function findDuplicateKey(
 }
 
 function countKeys(value: unknown): number {
-  const children: unknown[] = isObject(value) ? Object.values(value) : Array.isArray(value) ? value : []
-  return children.reduce<number>((sum, child) => sum + countKeys(child), isObject(value) ? children.length : 0)
+  if (Array.isArray(value)) return value.reduce<number>((sum, item) => sum + countKeys(item), 0)
+  return isObject(value) ? Object.values(value).reduce<number>((sum, child) => sum + 1 + countKeys(child), 0) : 0
 }
 
 /** @throws SyntaxError if the text is invalid or nested too deeply */
@@ -149,7 +149,8 @@ async function findErrorOffset(text: string): Promise<number> {
 
 /** Serialises a value so that `parse` restores it exactly, including a Float or a bigint. */
 export async function stringify(value: unknown): Promise<string> {
-  if (!needsLosslessStringify(value)) return JSON.stringify(value)
+  // Checking first is faster than using a replacer function.
+  if (!someScalar(value, (item) => typeof item === 'bigint' || item instanceof Float)) return JSON.stringify(value)
   const lossless = await import('lossless-json')
   const floatStringifier = {
     test: (item: unknown) => item instanceof Float,
@@ -158,10 +159,10 @@ export async function stringify(value: unknown): Promise<string> {
   return lossless.stringify(value, undefined, undefined, [floatStringifier]) ?? 'null'
 }
 
-/** Checking first is faster than using a replacer function. */
-function needsLosslessStringify(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return typeof value === 'bigint'
-  return value instanceof Float || Object.values(value).some(needsLosslessStringify)
+/** Whether anything other than an array or an object, at any depth of `value`, matches. */
+export function someScalar(value: unknown, isMatch: (scalar: unknown) => boolean): boolean {
+  if (!Array.isArray(value) && !isObject(value)) return isMatch(value)
+  return Object.values(value).some((child) => someScalar(child, isMatch))
 }
 
 /** Parses a JSON number: a whole float becomes a Float, and an integer beyond 2^53 a bigint. */
@@ -189,8 +190,13 @@ export function toCanonicalJson(value: Json | undefined): string {
 }
 
 /** Whether two values are equal, whatever the order of their fields. */
-export const isSameJson = (a: Json | undefined, b: Json | undefined): boolean =>
-  a === b || toCanonicalJson(a) === toCanonicalJson(b)
+export function isSameJson(a: Json | undefined, b: Json | undefined): boolean {
+  if (a === b) return true
+  if (!isObject(a) || !isObject(b)) return toCanonicalJson(a) === toCanonicalJson(b)
+  const names = Object.keys(a)
+  const isSameField = (name: string) => Object.hasOwn(b, name) && isSameJson(a[name], b[name])
+  return names.length === Object.keys(b).length && names.every(isSameField)
+}
 
 export const omitUndefined = (fields: Record<string, Json | undefined>): JsonObject =>
   Object.fromEntries(Object.entries(fields).filter((entry): entry is [string, Json] => entry[1] !== undefined))

@@ -2,7 +2,15 @@ import * as fc from 'fast-check'
 import {describe, expect, it} from 'vitest'
 
 import {Float} from '../../../src/lib/float.js'
-import {isTooDeep, parse, parseUserJson, smallJsonLength, stringify} from '../../../src/lib/json.js'
+import {
+  isSameJson,
+  isTooDeep,
+  type Json,
+  parse,
+  parseUserJson,
+  smallJsonLength,
+  stringify,
+} from '../../../src/lib/json.js'
 
 describe('json', () => {
   const cases: Array<[string, unknown]> = [
@@ -38,6 +46,17 @@ describe('json', () => {
     await expect(parseUserJson('{"a":'.repeat(100_000))).rejects.toThrow(SyntaxError)
     expect(isTooDeep(JSON.stringify([`"\\"${lists(2000)}`, '\\', '['.repeat(2000)]))).toBe(false)
     expect(isTooDeep(`["]","\\"",${lists(1000)}]`)).toBe(true)
+  })
+
+  it.each([
+    ['{"a": 1, "b": {"c": [1.0]}}', '{"b": {"c": [1.0]}, "a": 1}', true],
+    ['{"a": 1}', '{"a": 1.0}', false],
+    ['{"a": 1}', '{"a": 1, "b": null}', false],
+    ['{"a": {}}', '{"a": []}', false],
+    ['{"__proto__": {}}', '{"a": {}}', false],
+  ])('compares %s with %s', async (first, second, isSame) => {
+    const [a, b] = [(await parse(first)) as Json, (await parse(second)) as Json]
+    expect([isSameJson(a, b), isSameJson(b, a)]).toEqual([isSame, isSame])
   })
 
   it('keeps the key __proto__', async () => {

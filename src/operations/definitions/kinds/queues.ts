@@ -1,7 +1,7 @@
 import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
-import {type JsonObject, omitUndefined} from '../../../lib/json.js'
+import type {JsonObject} from '../../../lib/json.js'
 import type {QueueDefinition} from '../../../model/behaviour/settings.js'
 import {keyOf} from '../../../model/topology.js'
 import {withoutUndefinedQueueType} from '../../../model/undefined_queue_type.js'
@@ -55,18 +55,19 @@ export const queue: FindableKind = {
   },
   listArgumentProblems: listQueueProblems,
   normalize({vhost, name, durable = true, auto_delete = false, exclusive, ...fields}) {
-    const {type, arguments: args} = withoutUndefinedQueueType(fields)
+    const {type: typeField, arguments: args} = withoutUndefinedQueueType(fields)
     const {'x-queue-type': declaredType, ...otherArgs} = toMap(args)
-    return omitUndefined({
+    const type = declaredType ?? typeField
+    return {
       vhost: vhost ?? '',
       name: name ?? '',
-      type: declaredType ?? type,
+      ...(type !== undefined && {type}),
       durable,
       auto_delete,
       arguments: otherArgs,
       // Only the broker reports this field. An exclusive queue is deleted when its connection closes.
-      exclusive: exclusive === true ? true : undefined,
-    })
+      ...(exclusive === true && {exclusive}),
+    }
   },
   /** The type is also set as `x-queue-type`, because RabbitMQ's import ignores `type`. */
   toDefinition: ({exclusive: _, type, arguments: args, ...item}) => ({

@@ -1,7 +1,7 @@
 import {type OutputUnit, type Schema, type SchemaObject, Validator} from '@cfworker/json-schema'
 import {parseMaxAgeMs} from '../../../client/api/streams/arguments.js'
 import {mapValues} from '../../../lib/collections.js'
-import {isObject, type Json} from '../../../lib/json.js'
+import {isObject, type Json, someScalar} from '../../../lib/json.js'
 import {isValidBytePattern} from '../../../model/byte_pattern.js'
 import type {DocumentPath} from './values.js'
 
@@ -37,7 +37,8 @@ const validators = new WeakMap<object, Validator>()
  */
 export function validate(schema: object, value: Json, isPatch = false): SchemaViolation[] {
   const validator = validators.getOrInsertComputed(schema, () => new Validator(schema as Schema, options))
-  const input = toValidatorInput(value, isPatch)
+  const needsCopy = isPatch || someScalar(value, (scalar) => typeof scalar === 'bigint')
+  const input = needsCopy ? toValidatorInput(value, isPatch) : value
   // This is faster, because it tracks no locations.
   if (validator.is(input)) return []
   return validator.validate(input).errors.flatMap((error) => {

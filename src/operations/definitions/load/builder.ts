@@ -110,7 +110,7 @@ export class DesiredStateBuilder {
     this.#desired.scopes.push({category, ...(!isClusterWide && {vhost: String(vhost)}), ...(owns && {owns})})
   }
 
-  async #addEntry({presence, desiredItem: newItem, patch}: Entry, settings: DocumentSettings): Promise<void> {
+  async #addEntry({presence, desiredItem: newItem, written}: Entry, settings: DocumentSettings): Promise<void> {
     const {kind, layer} = newItem
     const missingField = kind.identity.find((field) => newItem.item[field] === undefined)
     if (missingField) return this.#log.addItemProblem(newItem, `${kind.name} has no ${missingField}`)
@@ -118,7 +118,7 @@ export class DesiredStateBuilder {
     const key = itemKeyOf(kind, newItem.item)
     const existingItem = this.#desired[presence].get(key)
     const isOverriding = existingItem !== undefined && existingItem.layer < layer
-    const desiredItem = isOverriding ? applyOverride(existingItem, newItem, patch) : newItem
+    const desiredItem = isOverriding ? applyOverride(existingItem, newItem, written) : newItem
     const problem = findItemProblem(desiredItem, presence)
     if (problem) return this.#log.addItemProblem(desiredItem, problem)
 

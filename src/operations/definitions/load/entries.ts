@@ -2,7 +2,7 @@ import {findAmbiguousEntry} from '../../../client/table_values.js'
 import {groupBy} from '../../../lib/collections.js'
 import {type JsonObject, omitFields} from '../../../lib/json.js'
 import {kindOf} from '../kinds/index.js'
-import {type Category, isInVhost} from '../kinds/kind.js'
+import {type Category, isInVhost, type Kind} from '../kinds/kind.js'
 import type {DocumentPath} from '../kinds/values.js'
 import {isInternalItem} from '../plan/live_state.js'
 import type {DesiredItem} from './desired_state.js'
@@ -18,8 +18,8 @@ export interface Entry {
   /** Whether the document asks for the object, or lists it under `rmqctl.absent`. */
   presence: 'present' | 'absent'
   desiredItem: DesiredItem
-  /** The fields to merge into the same object of an earlier file. `null` removes a field. */
-  patch: JsonObject
+  /** The object as written, in which `null` removes a field from the same object of an earlier file. */
+  written: JsonObject
 }
 
 /** Lists the objects in one top-level list of a document, such as `queues`, followed by those under `rmqctl.absent`. */
@@ -27,16 +27,18 @@ export function listEntries(document: ResolvedDocument, category: Category, sett
   const {definitions, references, isExport} = document
   const allowsInvalidArguments = isExport || getOwnSettings(definitions).allow_invalid_arguments
   const origin = {isExported: isExport, allowsInvalidArguments, originalVhost: settings.originalVhost}
-  const referencesByItem = groupBy(references, ({path}) => path.slice(0, 2).join('\0'))
+  const referencesByIndex = groupBy(
+    references.filter(({path}) => path[0] === category),
+    ({path}) => path[1],
+  )
   const present = ((definitions[category] ?? []) as JsonObject[]).map((item, index): Entry => {
-    const path = [category, index]
-    const {fields, patch} = readItem(document, path, category, settings)
-    const isSecret = createSecretPredicate(category, item, referencesByItem.get(path.join('\0')))
-    return {presence: 'present', desiredItem: {...fields, ...origin, isSecret}, patch}
+    const {fields, written} = readItem(document, [category, index], category, settings)
+    const isSecret = createSecretPredicate(category, item, referencesByIndex.get(index))
+    return {presence: 'present', desiredItem: Object.assign(fields, origin, {isSecret}), written}
   })
   const absent = (getOwnSettings(definitions).absent?.[category] ?? []).map((_, index): Entry => {
-    const {fields, patch} = readItem(document, ['rmqctl', 'absent', category, index], category, settings)
-    return {presence: 'absent', desiredItem: {...fields, isExported: false, isSecret: () => false}, patch}
+    const {fields, written} = readItem(document, ['rmqctl', 'absent', category, index], category, settings)
+    return {presence: 'absent', desiredItem: {...fields, isExported: false, isSecret: () => false}, written}
   })
   return [...present, ...absent]
 }
@@ -46,15 +48,13 @@ function readItem(document: ResolvedDocument, path: DocumentPath, category: Cate
   const written = withVhost(category, valueAt(document.definitions, path) as JsonObject, settings.vhost)
   const redactedRaw = withVhost(category, valueAt(document.redacted, path) as JsonObject, settings.redactedVhost)
   const kind = kindOf(category, written)
-  // The arguments of a binding identify it, so null is a value there.
-  const keptFields = category === 'bindings' ? ['arguments'] : []
-  const withoutRemovals = (fields: JsonObject) =>
-    layer > 0 ? mergePatch(fields, omitFields(fields, keptFields)) : fields
+  const withoutRemovals = (fields: JsonObject) => (layer > 0 ? mergePatch(fields, toPatch(kind, fields)) : fields)
   const raw = withoutRemovals(written)
+  const item = kind.normalize(raw)
   const fields = {
     kind,
-    item: kind.normalize(raw),
-    redactedItem: kind.normalize(withoutRemovals(redactedRaw)),
+    item,
+    redactedItem: redactedRaw === written ? item : kind.normalize(withoutRemovals(redactedRaw)),
     raw,
     redactedRaw,
     where: (field: DocumentPath = []) => formatLocation(document, [...path, ...field]),
@@ -62,16 +62,21 @@ function readItem(document: ResolvedDocument, path: DocumentPath, category: Cate
     layer,
     isAmbiguous: 'rabbit_version' in document.value && findAmbiguousEntry(written.arguments) !== undefined,
   }
-  return {fields, patch: omitFields(written, keptFields)}
+  return {fields, written}
 }
+
+/** The arguments of a binding identify it, so null is a value there. */
+const toPatch = ({category}: Kind, written: JsonObject) =>
+  category === 'bindings' ? omitFields(written, ['arguments']) : written
 
 const withVhost = (category: Category, item: JsonObject, vhost: string): JsonObject =>
   clusterWideCategories.includes(category) || item.vhost !== undefined ? item : {...item, vhost}
 
 /** Merges the fields of an override into an object from earlier files. */
-export function applyOverride(baseItem: DesiredItem, desiredItem: DesiredItem, patch: JsonObject): DesiredItem {
+export function applyOverride(baseItem: DesiredItem, desiredItem: DesiredItem, written: JsonObject): DesiredItem {
   const {mutuallyExclusiveFields = []} = desiredItem.kind
   const isSetByOverride = mutuallyExclusiveFields.some((field) => field in desiredItem.raw)
+  const patch = toPatch(desiredItem.kind, written)
   const raw = mergePatch(omitFields(baseItem.raw, isSetByOverride ? mutuallyExclusiveFields : []), patch)
   const redactedRaw = mergePatch(mergePatch({}, baseItem.redactedRaw ?? {}), desiredItem.redactedRaw ?? {})
   return {

@@ -1,5 +1,5 @@
 import {mapItems} from '../../../client/api/definitions/items.js'
-import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
+import {type JsonObject, someScalar} from '../../../lib/json.js'
 import {supports} from '../../../model/capabilities.js'
 import {globalParameter, parameter, user} from '../kinds/index.js'
 import type {Kind} from '../kinds/kind.js'
@@ -90,7 +90,8 @@ export class DocumentResolver {
 
   async #interpolate({value, file}: DefinitionsDocument) {
     // The guard needs rmqctl's credentials, for which it may have to prompt.
-    if (!toCanonicalJson(value).includes('${')) return {value, replaced: [], unresolved: []}
+    if (!someScalar(value, (scalar) => typeof scalar === 'string' && scalar.includes('${')))
+      return {value, replaced: [], unresolved: []}
     const guard = await this.#access.createGuard(value)
     const resolve = (isSkipped?: (path: DocumentPath) => boolean) =>
       interpolate(this.#options.context.env, value, file, expectsString, guard, isSkipped)

@@ -25,10 +25,13 @@ export function omitUnknownFields(document: JsonObject): {value: JsonObject; ign
     if (!isEmptyValue(value)) ignored.push([...path, name])
     return false
   }
-  const visit = (value: Json, path: DocumentPath): Json => {
-    if (Array.isArray(value)) return value.map((item, index) => visit(item, [...path, index]))
+  const visit = (value: Json, path: DocumentPath, knownFields = listFieldsAt(path)): Json => {
+    if (Array.isArray(value)) {
+      const itemFields = listFieldsAt([...path, 0])
+      return value.map((item, index) => visit(item, [...path, index], itemFields))
+    }
     if (!isObject(value)) return value
-    const knownFields = listFieldsAt(path)
+    if (Object.keys(value).every((name) => knownFields.includes(name) && !hasFixedFields(value, name))) return value
     const entries = Object.entries(value)
       .filter(([name, child]) => knownFields.includes(name) || isKept(path, name, child))
       .map(([name, child]) => [name, hasFixedFields(value, name) ? visit(child, [...path, name]) : child])
