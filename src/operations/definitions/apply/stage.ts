@@ -63,6 +63,7 @@ export async function applyStage(
   checkedAt: number,
   changesToRevalidate = changes,
 ): Promise<void> {
+  if (changes.length === 0) return
   const {isPending, isDone} = execution.outcomes
   const isReplacement = (change: Change) => change.action === 'replace' || isDefaultTypeSwitch(change, changes)
   const replacements = changes.filter(isReplacement)
