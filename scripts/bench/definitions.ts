@@ -1,6 +1,8 @@
-import {spawnSync} from 'node:child_process'
+import {execFileSync, spawnSync} from 'node:child_process'
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
+
+import {stringify} from 'yaml'
 
 import {callApi} from '../../test/helpers/broker/api.js'
 import type {Broker} from '../../test/helpers/broker/index.js'
@@ -53,6 +55,40 @@ function formatRow(
   return [name, ...times, formatRatio(rmqctlTiming.median, rabbitmqctlTiming.median), formatMegabytes(megabytes)]
 }
 
+const usageHook = `data:text/javascript,process.on('exit', () => console.log(JSON.stringify(process.resourceUsage())))`
+
+/** Returns the usage of the median of three runs, by CPU time. */
+function measureCpu(nodePath: string, args: readonly string[], env: NodeJS.ProcessEnv) {
+  const runs = Array.from({length: 3}, () => {
+    const output = execFileSync(nodePath, ['--import', usageHook, program, ...args], {env, encoding: 'utf8'})
+    const usage: NodeJS.ResourceUsage = JSON.parse(output.slice(output.lastIndexOf('{')))
+    return {seconds: (usage.userCPUTime + usage.systemCPUTime) / 1e6, memoryMb: usage.maxRSS / 1024}
+  })
+  return runs.toSorted((a, b) => a.seconds - b.seconds)[1] as (typeof runs)[number]
+}
+
+/** Measures `validate` of the same definitions in JSON and in YAML. */
+function measureValidation(directory: string, nodePath: string, size: number, env: NodeJS.ProcessEnv): string {
+  // An export would not be searched for references.
+  const {rabbitmq_version: _, ...definitions} = createDefinitions(size)
+  const measure = (format: string, text: string) => {
+    const file = join(directory, `validate.${format.toLowerCase()}`)
+    writeFileSync(file, text)
+    return {name: `${format}, ${(text.length / 1e6).toFixed(1)} MB`, ...measureCpu(nodePath, ['validate', file], env)}
+  }
+  const json = measure('JSON', JSON.stringify(definitions, undefined, 2))
+  const yaml = measure('YAML', stringify(definitions))
+  return formatTable(
+    [`\`validate\` of ${size.toLocaleString('en')} queues and as many bindings`, 'CPU time', 'Ratio to JSON', 'Memory'],
+    [json, yaml].map(({name, seconds, memoryMb}) => [
+      name,
+      `${seconds.toFixed(1)} s`,
+      formatRatio(seconds, json.seconds),
+      formatMegabytes(memoryMb),
+    ]),
+  )
+}
+
 /**
  * Measures `apply` against rabbitmqctl's import of the same file, and `diff` against its export. The broker must be
  * empty, because the export has all virtual hosts, and other queues slow down every import.
@@ -82,8 +118,9 @@ export async function measureDefinitions(broker: Broker, nodePath: string, size:
   await deleteVhost()
   await declareQueues(broker, 0, size)
   const crowdedRow = await measureApply(`The same on a broker with ${size.toLocaleString('en')} other queues`)
-  return formatTable(
+  const brokerTable = formatTable(
     ['Operation', 'rmqctl', 'rabbitmqctl', 'rmqctl : rabbitmqctl', 'rmqctl memory'],
     [emptyRow, crowdedRow, diffRow],
   )
+  return `${brokerTable}\n\n${measureValidation(broker.directory, nodePath, 3 * size, env)}`
 }
