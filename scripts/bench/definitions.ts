@@ -1,4 +1,4 @@
-import {execFileSync, spawnSync} from 'node:child_process'
+import {spawnSync} from 'node:child_process'
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 
@@ -7,7 +7,7 @@ import {stringify} from 'yaml'
 import {callApi} from '../../test/helpers/broker/api.js'
 import type {Broker} from '../../test/helpers/broker/index.js'
 import {timeCommands} from './hyperfine.js'
-import {measurePeakMemoryMb, measureUsage} from './peak_memory.js'
+import {measurePeakMemoryMb, measureUsage, type Usage} from './peak_memory.js'
 import {buildEnv, buildRabbitmqctlArgv, declareQueues, program} from './subjects.js'
 import {formatMegabytes, formatRatio, formatTable} from './table.js'
 
@@ -55,18 +55,6 @@ function formatRow(
   return [name, ...times, formatRatio(rmqctlTiming.median, rabbitmqctlTiming.median), formatMegabytes(megabytes)]
 }
 
-const usageHook = `data:text/javascript,process.on('exit', () => console.log(JSON.stringify(process.resourceUsage())))`
-
-/** Returns the usage of the median of three runs, by CPU time. */
-function measureCpu(nodePath: string, args: readonly string[], env: NodeJS.ProcessEnv) {
-  const runs = Array.from({length: 3}, () => {
-    const output = execFileSync(nodePath, ['--import', usageHook, program, ...args], {env, encoding: 'utf8'})
-    const usage: NodeJS.ResourceUsage = JSON.parse(output.slice(output.lastIndexOf('{')))
-    return {seconds: (usage.userCPUTime + usage.systemCPUTime) / 1e6, memoryMb: usage.maxRSS / 1024}
-  })
-  return runs.toSorted((a, b) => a.seconds - b.seconds)[1] as (typeof runs)[number]
-}
-
 /** Measures `validate` of the same definitions in JSON and in YAML. */
 function measureValidation(directory: string, nodePath: string, size: number, env: NodeJS.ProcessEnv): string {
   // An export would not be searched for references.
@@ -74,16 +62,18 @@ function measureValidation(directory: string, nodePath: string, size: number, en
   const measure = (format: string, text: string) => {
     const file = join(directory, `validate.${format.toLowerCase()}`)
     writeFileSync(file, text)
-    return {name: `${format}, ${(text.length / 1e6).toFixed(1)} MB`, ...measureCpu(nodePath, ['validate', file], env)}
+    const runs = Array.from({length: 3}, () => measureUsage([nodePath, program, 'validate', file], env))
+    const median = runs.toSorted((a, b) => a.cpuSeconds - b.cpuSeconds)[1] as Usage
+    return {name: `${format}, ${(text.length / 1e6).toFixed(1)} MB`, ...median}
   }
   const json = measure('JSON', JSON.stringify(definitions, undefined, 2))
   const yaml = measure('YAML', stringify(definitions))
   return formatTable(
     [`\`validate\` of ${size.toLocaleString('en')} queues and as many bindings`, 'CPU time', 'Ratio to JSON', 'Memory'],
-    [json, yaml].map(({name, seconds, memoryMb}) => [
+    [json, yaml].map(({name, cpuSeconds, memoryMb}) => [
       name,
-      `${seconds.toFixed(1)} s`,
-      formatRatio(seconds, json.seconds),
+      `${cpuSeconds.toFixed(1)} s`,
+      formatRatio(cpuSeconds, json.cpuSeconds),
       formatMegabytes(memoryMb),
     ]),
   )
