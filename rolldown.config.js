@@ -22,6 +22,8 @@ export default defineConfig({
   platform: 'node',
   resolve: {
     alias: {
+      // The build for Node.js reads LOG_TOKENS for each token, which is slow, and would print passwords if it were set.
+      yaml: `${import.meta.dirname}/node_modules/yaml/browser/index.js`,
       // undici loads HTTP/2 even if it does not use it, which takes longer than a request.
       'node:http2': `${import.meta.dirname}/scripts/no_http2.cjs`,
     },

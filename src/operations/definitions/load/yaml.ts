@@ -112,12 +112,20 @@ function resolveAliases(node: unknown, fail: Fail, anchors = new Map<string, Exp
   }
   if (yaml.isCollection(node)) node.items = node.items.map(resolveChild)
   if (yaml.isPair(node)) {
-    node.key = resolveChild(node.key)
+    node.key = toTextKey(resolveChild(node.key), fail)
     node.value = resolveChild(node.value)
     stripFinalNewline(node)
   }
   expansion.size = size
   return expansion
+}
+
+/** A key of JSON is text, so one such as `1.0` or `010` stays as it is written. A merge key has a symbol as its value. */
+function toTextKey(key: unknown, fail: Fail): unknown {
+  if (yaml.isCollection(key)) fail(`a key cannot be a map or a list. ${quotingCure}`, key.range?.[0])
+  return yaml.isScalar(key) && !['string', 'symbol'].includes(typeof key.value)
+    ? Object.assign(new yaml.Scalar(key.source), {range: key.range})
+    : key
 }
 
 /** A block (`|` or `>`) ends with a newline, as a file does, and that is no part of a credential. */

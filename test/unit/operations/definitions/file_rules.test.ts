@@ -5,6 +5,7 @@ import {serializeDefinitions} from '../../../../src/operations/definitions/expor
 import {parseYaml} from '../../../../src/operations/definitions/load/yaml.js'
 import {writeDefinitionsFile as write} from '../../../helpers/definitions_file.js'
 import {mockNetwork} from '../../../helpers/network.js'
+import {runProcess} from '../../../helpers/process.js'
 import {run} from '../../../helpers/run.js'
 
 mockNetwork()
@@ -94,6 +95,23 @@ it.each([
 describe('YAML', () => {
   const withPassword = (value: string) => `users:\n  - name: a\n    password: ${value}\n`
   const parse = (text: string) => parseYaml(text, (message) => new Error(message)).map(({value}) => value)
+
+  it('keeps a key as it is written', () => {
+    expect(parse('{1.0: a, 010: b, 5: c, True: d, ~: e}')).toEqual([
+      {'1.0': 'a', '010': 'b', 5: 'c', True: 'd', '~': 'e'},
+    ])
+  })
+
+  it.each(['{{name}}', `\n      ${'? '.repeat(90)}x`])('refuses a map as a key in %j', async (value) => {
+    expect(await validate(withPassword(value))).toMatchObject(refusal('a key cannot be a map or a list'))
+  })
+
+  it("prints no password if the parser's debugging variable is set", async () => {
+    const result = await runProcess(['validate', write(withPassword('s3cret'))], {
+      env: {LOG_TOKENS: '1', LOG_STREAM: '1'},
+    })
+    expect(result).toMatchObject({exitCode: 0, stdout: expect.not.stringContaining('s3cret')})
+  })
 
   it.each(['!ENV s3cret', '!vault |\n      s3cret', '!s3cret', '!!binary s3cret'])(
     'refuses the tag in %j',
