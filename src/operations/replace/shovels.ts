@@ -113,7 +113,7 @@ export async function runTestShovel(client: HttpClient, queue: ResourceRef): Pro
     if (!UnknownOutcome.findInCauses(error)?.isSettled) throw error
   })
   const hasEnded = async () => !(await shovels.isDefined(client, vhost, name))
-  const wait = () => poll(hasEnded, {until: Boolean, intervalMs: 100, timeoutMs: probeTimeoutMs})
+  const wait = () => poll(hasEnded, {until: Boolean, intervalMs: 20, timeoutMs: probeTimeoutMs})
   if (await client.waitFor('a test shovel to start', wait)) return
   await removeShovel(client, {vhost, name})
   throw new ToolError(
