@@ -13,7 +13,14 @@ import {InvalidName, ignoreError, ToolError, UnsupportedFeature} from '../../lib
 import {mapConcurrently} from '../../lib/parallel.js'
 import {poll} from '../../lib/poll.js'
 import {countsFromStatistics, type Queue} from '../../model/queue.js'
-import {availabilityFields, type Count, countOf, QueueUnavailable, totalFields} from '../../model/queue_counts.js'
+import {
+  availabilityFields,
+  type Count,
+  countOf,
+  isAvailable,
+  QueueUnavailable,
+  totalFields,
+} from '../../model/queue_counts.js'
 import type {Volume} from '../../model/vhost_state.js'
 
 /** Identifies a queue, an exchange or a shovel. */
@@ -28,12 +35,21 @@ export type QueueDepth = Pick<Required<Queue>, 'type' | 'messages' | 'messages_r
 /**
  * Fetches the message counts of a classic or quorum queue. Those of a quorum queue may be stale; see `fetchFreshDepth`.
  *
+ * @param listShared returns a recent listing with `totalFields`. It serves a running queue that would need one of its own.
  * @throws ToolError (65) if the queue does not exist
  * @throws QueueUnavailable (69) if it reports no counts
  * @throws UnsupportedFeature (69) before 3.8
  */
-export async function fetchDepth(client: HttpClient, {vhost, name}: ResourceRef): Promise<QueueDepth> {
-  const queue = await queues.find(client, vhost, name, totalFields)
+export async function fetchDepth(
+  client: HttpClient,
+  {vhost, name}: ResourceRef,
+  listShared?: () => Promise<Queue[]>,
+): Promise<QueueDepth> {
+  const findShared = async (report: Queue | undefined) =>
+    report && isAvailable(report)
+      ? (await listShared?.())?.find((each) => each.name === name && isAvailable(each))
+      : undefined
+  const queue = await queues.find(client, vhost, name, totalFields, findShared)
   if (!queue) throw queues.notFoundError(vhost, name)
   if (queue[countsFromStatistics]) await assertSupported(client, ['currentCounts'])
   const [messages, ready] = [countOf(queue), countOf(queue, 'messages_ready')]

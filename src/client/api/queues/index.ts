@@ -48,7 +48,8 @@ export {hasStaleCounts, list}
  * - A current message count comes with the `availabilityFields`.
  * - `state` and `policy` are reliable only if a message count is requested too.
  *
- * @param findElsewhere a cheaper source of the queue and its counts, which is tried before the filtered listing
+ * @param findElsewhere a cheaper source of the queue and its counts, which is tried before the filtered listing. It gets
+ *   what the queue itself has reported.
  * @returns `undefined` if the queue or its virtual host does not exist
  * @throws QueueUnavailable (69) on 3.10.8 for a queue whose node is down, unless current counts are requested
  * @throws ToolError (77) if the user may lack access to the queue
@@ -58,7 +59,7 @@ export async function find(
   vhost: string,
   name: string,
   fields: readonly string[],
-  findElsewhere?: () => Promise<Queue | undefined>,
+  findElsewhere?: (report: Queue | undefined) => Promise<Queue | undefined>,
 ): Promise<Queue | undefined> {
   const usesStatistics = selectFields('queues', fields, 'statistics').length > 0
   if (usesStatistics) return findByQuery(client, vhost, name, {columns: fields.join()})
@@ -70,7 +71,7 @@ export async function find(
   const countField = totalFields.find((field) => fields.includes(field))
   if (queue && (await awaitCounts(client, [queue], fields))) return find(client, vhost, name, fields, findElsewhere)
   if (queue && (await hasOwnCounts(client, queue, countField))) return queue
-  return (await findElsewhere?.()) ?? (await list(client, vhost, columns, {name, source: 'queue'}))[0]
+  return (await findElsewhere?.(queue)) ?? (await list(client, vhost, columns, {name, source: 'queue'}))[0]
 }
 
 /** Reads the metadata store or the statistics, without querying the queue itself. */

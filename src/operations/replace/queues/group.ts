@@ -7,8 +7,9 @@ import {groupValues} from '../../../lib/collections.js'
 import {HttpError, ignoreStatus, ToolError} from '../../../lib/errors.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
 import type {Queue} from '../../../model/queue.js'
+import {totalFields} from '../../../model/queue_counts.js'
 import type {ResourceRef} from '../../state/counts.js'
-import {newQuorumQueueDelayMs} from '../../state/counts.js'
+import {newQuorumQueueDelayMs, quorumRefreshMs} from '../../state/counts.js'
 import {type PendingRequest, probeTimeout, removeOrphanedQueue} from '../../state/orphaned_queue.js'
 import {LeaseLostError} from '../errors.js'
 import {type ReplacementItem, temporaryObjectName} from '../item.js'
@@ -73,6 +74,7 @@ export class QueueGroup {
   /** Called each time a step that was passed to `forEach` succeeds for one queue. */
   onStepDone: (replacement: QueueReplacement) => void = () => {}
   readonly #replacements: readonly QueueReplacement[]
+  #listing: {queues: Promise<Queue[]>; expiresAt: number} | undefined
 
   constructor(
     readonly context: GroupContext,
@@ -85,6 +87,15 @@ export class QueueGroup {
 
   get members(): QueueReplacement[] {
     return this.#replacements.filter((replacement) => !this.failures.has(replacement))
+  }
+
+  /** Lists the queues with their counts, at most once in each tick of a quorum queue. */
+  listCounts = (): Promise<Queue[]> => {
+    if (!this.#listing || clock.now() >= this.#listing.expiresAt) {
+      const listed = queues.list(this.client, this.vhost, ['vhost', 'name', ...totalFields], {source: 'queue'})
+      this.#listing = {queues: listed, expiresAt: clock.now() + quorumRefreshMs}
+    }
+    return this.#listing.queues
   }
 
   /**

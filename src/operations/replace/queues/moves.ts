@@ -14,7 +14,7 @@ import type {QueueGroup, QueueReplacement} from './group.js'
  * @returns whether the broker or the shovel failed or stalled, so that messages may be left or duplicated
  */
 export async function moveMemberMessages(
-  {client, context: {shovels, signal, onQuorumQueueFilled}}: QueueGroup,
+  {client, listCounts, context: {shovels, signal, onQuorumQueueFilled}}: QueueGroup,
   {item, queue, tempQueue}: QueueReplacement,
   direction: 'out' | 'back',
   guard: Guard = () => {},
@@ -26,7 +26,8 @@ export async function moveMemberMessages(
   const route = await TemporaryRoute.toQueue(client, source, destination, `${tempQueue.name}-${direction}`)
   return withRouteCleanup(route, async () => {
     const {hadAmqp10Clients} = item
-    const initialDepth = await fetchDepth(client, source)
+    // On a cluster, each temporary queue would take a listing. Its count only tells whether the shovel makes progress.
+    const initialDepth = await fetchDepth(client, source, direction === 'back' ? listCounts : undefined)
     const chunk = {source, route, size: 'queue-length', initialDepth, signal, hadAmqp10Clients} as const
     const {wasDisrupted} = await shovels.move(client.withGuard(untilWritten(guard)), chunk)
     if (direction === 'back' && queue?.type === 'quorum') onQuorumQueueFilled?.(item)

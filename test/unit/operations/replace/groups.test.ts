@@ -105,6 +105,20 @@ describe('the cost of convert_queues', {timeout: 120_000}, () => {
     // Three of them take the place of listings, as long as there are at most 20 queues.
     expect((many.total - few.total) / 9).toBeLessThan(28)
   })
+
+  it('has no listing for each temporary queue on a cluster', async () => {
+    broker.on(/^GET \/nodes/, () => [
+      200,
+      ['one', 'two', 'three'].map((name) => ({name: `rabbit@${name}`, running: true})),
+    ])
+    const countListings = async (prefix: string, length: number) => {
+      const items = Array.from({length}, (_, at) => addQueue(`${prefix}-${at}`, 1))
+      broker.requests.length = 0
+      expect(new Set(Object.values(await replace(items)))).toEqual(new Set(['done']))
+      return broker.requests.filter((request) => request === 'GET /queues').length
+    }
+    expect(await countListings('many', 12)).toBe(await countListings('few', 2))
+  })
 })
 
 it.each([
