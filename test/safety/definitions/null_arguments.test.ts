@@ -116,11 +116,14 @@ describe('an argument that is null', () => {
   })
 })
 
-it.each(['null', 'undefined'])('delete_binding deletes a binding with the routing key %s', async (key) => {
-  await withChannel((channel) => channel.bindQueue('jobs', 'amq.direct', key))
-  expect(await rmqctl('delete_binding', 'amq.direct', 'jobs')).toMatchObject({exitCode: 0})
-  expect(await sendRequest(broker, 'GET', '/bindings/nulls/e/amq.direct/q/jobs')).toEqual([])
-})
+it.each(['null', 'undefined', '.', '..', '...'])(
+  'delete_binding deletes a binding with the routing key %s',
+  async (key) => {
+    await withChannel((channel) => channel.bindQueue('jobs', 'amq.direct', key))
+    expect(await rmqctl('delete_binding', 'amq.direct', 'jobs')).toMatchObject({exitCode: 0})
+    expect(await sendRequest(broker, 'GET', '/bindings/nulls/e/amq.direct/q/jobs')).toEqual([])
+  },
+)
 
 it('get_messages warns that a header may be null only if it removes the message', async () => {
   await withChannel(async (channel) => {

@@ -156,7 +156,8 @@ export async function remove(client: HttpClient, binding: BindingIdentity): Prom
 export async function removeListed(client: HttpClient, binding: Binding & {vhost: string}): Promise<void> {
   for (const name of [binding.source, binding.destination]) session.assertNoNewline(name)
   // The broker derives `properties_key` from the routing key and a hash of the arguments.
-  const key = binding.properties_key
+  // It decodes the key once more, after its web server has resolved `.` and `..` in the path.
+  const key = binding.properties_key.replace(/^\.(?=\.?$)/, '%2E')
   const deleteByKey = (text: string) =>
     client.delete(`${toBindingPath(binding)}/${encodeURIComponent(text)}`).catch(ignoreStatus(404))
   // The broker treats the routing keys `null` and `undefined` as missing, unless a letter is percent-encoded
