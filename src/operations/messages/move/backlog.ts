@@ -2,6 +2,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {DryRunEnd} from '../../../client/http/guards.js'
 import {clock} from '../../../lib/clock.js'
 import {ignoreError} from '../../../lib/errors.js'
+import type {NamedPolicy} from '../../../model/policy.js'
 import type {Context} from '../../../output/context.js'
 import {fetchDepth, fetchFreshDepth, isSameDepth, type QueueDepth} from '../../state/counts.js'
 import {describeDelayed} from '../../state/delayed_messages.js'
@@ -23,6 +24,13 @@ export interface Backlog extends QueueDepth {
   fetchSample: () => Promise<Sample>
   sampler: Sampler
 }
+
+/** A peek must go through all redelivered messages to keep their order, which in a longer queue could outlast the tick. */
+const maxPeekedCount = 10_000
+
+/** A peek counts neither unacknowledged nor delayed messages. */
+const suitsPeek = ({messages, messages_ready: ready}: QueueDepth, {definition}: NamedPolicy): boolean =>
+  messages === ready && messages <= maxPeekedCount && !('delayed-retry-type' in definition)
 
 /**
  * Counts the messages in the source of a move.
@@ -54,10 +62,7 @@ export async function countBacklog(
     if (last.messages_ready >= wanted) return {...toBacklog(last), isStale: true}
     const isSingle = last.messages === 1 && last.messages_ready === 1
     if (isSingle && (await sampler.fetch(1)).messages[0]?.message_count === 0) return toBacklog(last)
-    // A peek counts neither unacknowledged nor delayed messages.
-    const isAllReady =
-      last.messages === last.messages_ready && !('delayed-retry-type' in source.temporaryPolicy.definition)
-    const peek = isAllReady ? await choosePeek() : undefined
+    const peek = suitsPeek(last, source.temporaryPolicy) ? await choosePeek() : undefined
     const count = peek && (await sampler.countReady(peek))
     if (count) return {...toBacklog({...last, messages: count, messages_ready: count}), reported: last}
   }

@@ -80,12 +80,15 @@ export async function fetchMoveDestination(
   }
 }
 
-/** Chooses the peek that counts the source of a move to one queue. */
+/** Chooses the peek that counts the source of a move to one queue. @throws ToolError as `fetchAvailableQueue` does */
 export async function chooseMovePeek(
   client: HttpClient,
   {vhost, name}: ResourceRef,
 ): Promise<CountingPeek | undefined> {
-  return keepsAnyVolume(await loadVhost(client, vhost, {queues: [name]}), name, 'move') ? 'head' : undefined
+  if (keepsAnyVolume(await loadVhost(client, vhost, {queues: [name]}), name, 'move')) return 'head'
+  // A mistyped name should not have to wait for the tick.
+  await fetchAvailableQueue(client, {vhost, name})
+  return undefined
 }
 
 /** Whether a queue is available, and would accept and keep any number of messages. */

@@ -54,6 +54,22 @@ describe('a move out of a quorum queue', () => {
     expect(broker.writes).toEqual([])
   })
 
+  it('reports a missing destination without waiting for the tick', async () => {
+    expect(await run('move_messages', 'a', 'c')).toMatchObject({exitCode: 65})
+    expect(listWaits()).toEqual([])
+  })
+
+  it.each([
+    [10_000, true],
+    [10_001, false],
+  ])('with a last count of %i is counted by a peek: %s', async (count, isPeeked) => {
+    const queue = broker.addQueue('a', createMessages(3), quorum)
+    queue.overrides = {messages: count, messages_ready: count}
+    setInterval(() => (queue.overrides = {}), 4000)
+    expect((await move()).stdout).toBe('3 messages moved\n')
+    expect(broker.writes.includes('POST /queues/a/get')).toBe(isPeeked)
+  })
+
   it('waits for the tick if some messages are unacknowledged', async () => {
     broker.addQueue('a', createMessages(2), quorum).overrides = {messages: 3, messages_unacknowledged: 1}
     await move()
