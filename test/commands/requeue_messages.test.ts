@@ -83,22 +83,14 @@ describe('requeue_messages', () => {
     expect(['orders', 'mails', 'failed'].map(broker.getPayloads)).toEqual([['old'], ['from mails'], ['from orders']])
   })
 
-  it.each([
-    ['only counts, by the first message,', {}, [1]],
-    ['does not peek at', {'x-max-length': 5, 'x-overflow': 'reject-publish'}, []],
-  ])(
-    '%s the dead letters in a quorum queue if they have kept their keys, for origins with %j',
-    async (_, limit, peeks) => {
-      const counts: unknown[] = []
-      broker.on(/^POST \/queues\/failed\/get/, ({count}) => void counts.push(count))
-      broker.addExchange('dlx', 'fanout')
-      broker.bind('dlx', 'failed')
-      for (const name of ['orders', 'mails']) broker.addQueue(name, [], {'x-dead-letter-exchange': 'dlx', ...limit})
-      broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')], {'x-queue-type': 'quorum'})
-      expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
-      expect(counts).toEqual(peeks)
-    },
-  )
+  it('does not peek at the dead letters in a quorum queue if they have kept their keys', async () => {
+    broker.addExchange('dlx', 'fanout')
+    broker.bind('dlx', 'failed')
+    for (const name of ['orders', 'mails']) broker.addQueue(name, [], {'x-dead-letter-exchange': 'dlx'})
+    broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')], {'x-queue-type': 'quorum'})
+    expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
+    expect(broker.writes).not.toContain('POST /queues/failed/get')
+  })
 
   it('returns dead letters that the API cannot read', async () => {
     broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')])

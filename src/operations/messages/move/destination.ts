@@ -85,17 +85,17 @@ export async function chooseMovePeek(
   client: HttpClient,
   {vhost, name}: ResourceRef,
 ): Promise<CountingPeek | undefined> {
-  if (keepsAnyVolume(await loadVhost(client, vhost, {queues: [name]}), name, 'move')) return 'head'
+  if (keepsAnyVolume(await loadVhost(client, vhost, {queues: [name]}), name)) return 'head'
   // A mistyped name should not have to wait for the tick.
   await fetchAvailableQueue(client, {vhost, name})
   return undefined
 }
 
 /** Whether a queue is available, and would accept and keep any number of messages. */
-export function keepsAnyVolume(state: VhostState, name: string, operation: 'move' | 'requeue'): boolean {
+function keepsAnyVolume(state: VhostState, name: string): boolean {
   const queue = state.findQueue(name)
   if (!queue || !isAvailable(queue) || mayReject(state, name)) return false
-  return findArrivalRisks(state, name, unknownVolume).every((risk) => isExempt(operation, risk))
+  return findArrivalRisks(state, name, unknownVolume).every((risk) => isExempt('move', risk))
 }
 
 const mayReject = (state: VhostState, name: string): boolean =>

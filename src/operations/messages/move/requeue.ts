@@ -13,7 +13,7 @@ import type {Context} from '../../../output/context.js'
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
 import {listPermissionWarnings, planDeliveries} from '../lasting_exchange.js'
-import {type DestinationChecks, keepsAnyVolume} from './destination.js'
+import type {DestinationChecks} from './destination.js'
 import {dataLossError, withRouteCleanup} from './errors.js'
 import {type HeaderFilter, selectMessages, smallestSelection} from './header_filter.js'
 import {createResult, type MoveOptions, moveMessages} from './move.js'
@@ -86,10 +86,7 @@ export async function chooseRequeuePeek(
   needs: SampleNeeds,
 ): Promise<CountingPeek | undefined> {
   const state = await loadVhost(client, source.vhost, {queues: 'all', exchanges: 'all'})
-  const origins = new Origins(state, source.name)
-  if (needsSample(state, origins, source, needs)) return 'sample'
-  const isSafe = (name: string) => keepsAnyVolume(state, name, origins.deadLettersHere(name) ? 'requeue' : 'move')
-  return origins.expected.every(isSafe) ? 'head' : undefined
+  return needsSample(state, new Origins(state, source.name), source, needs) ? 'sample' : undefined
 }
 
 /**

@@ -22,8 +22,8 @@ export interface Sample {
 
 /**
  * The peek that counts a quorum queue ahead of its tick. Each peek counts as a delivery, so there are only two cases:
- * - `sample`: the checks take the sample anyway.
- * - `head`: the first message alone, if the destinations accept and keep any number. A move that they might refuse leaves
+ * - `sample`: the checks of a requeue take the sample anyway.
+ * - `head`: the first message alone, if the destination accepts and keeps any number. A move that it might refuse leaves
  *   the source untouched, and rejected messages show only in the counts that the source reports.
  */
 export type CountingPeek = 'sample' | 'head'

@@ -27,6 +27,15 @@ beforeEach(() => {
 
 const move = (...options: string[]) => run('-q', 'move_messages', 'a', 'b', ...options)
 
+it('a requeue that needs the sample counts by it, and waits for no tick before its shovel', async () => {
+  broker.addQueue('b', [], {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'a'})
+  const queue = broker.addQueue('a', createMessages(3, {'x-last-death-queue': 'b'}), quorum)
+  queue.overrides = {messages: 0, messages_ready: 0}
+  expect((await run('requeue_messages', 'a', '--yes')).stdout).toContain("3 messages requeued to 'b'")
+  expect(listWaits()).toEqual(['after'])
+  expect(broker.writes.filter((request) => request === 'POST /queues/a/get')).toHaveLength(1)
+})
+
 describe('a move out of a quorum queue', () => {
   it.each(['1', '2'])('waits only for the requeues if the last count covers --count %s', async (count) => {
     await move('--count', count)
