@@ -1,3 +1,5 @@
+import {pMapIterable} from 'p-map'
+
 /** The most calls, typically API requests, that helpers such as `mapConcurrently` run at the same time. */
 export const concurrency = 8
 
@@ -34,15 +36,9 @@ export async function mapConcurrently<T, U>(items: Iterable<T>, map: (item: T) =
   return results
 }
 
-/** Converts items with limited concurrency, and yields the results in order. Only a few are in memory at a time. */
-export async function* mapInOrder<T, U>(items: Iterable<T>, map: (item: T) => Promise<U>): AsyncGenerator<U> {
-  const pending: Promise<U>[] = []
-  for (const item of items) {
-    pending.push(prefetch(map(item)))
-    if (pending.length === concurrency) yield pending.shift() as Promise<U>
-  }
-  while (pending.length > 0) yield pending.shift() as Promise<U>
-}
+/** Reads with limited concurrency, and yields the results in order. Only a few are in memory at a time. */
+export const mapInOrder = <T, U>(items: Iterable<T>, read: (item: T) => Promise<U>): AsyncIterable<U> =>
+  pMapIterable(items, (item) => read(item), {concurrency})
 
 /**
  * Waits for all concurrent writes to settle. `Promise.all` would reject while others are still in flight, so that they would

@@ -17,13 +17,22 @@ export async function replaceFile(shutdown: Shutdown, path: string, text: string
     return writeFile(path, text, {flag: 'a'})
   const existing = await lstat(path).catch(() => undefined)
   const replacedFile = existing?.isFile() ? existing : undefined
-  const temporaryPath = join(directory, `.rmqctl-${randomUUID()}`)
+  const isTrusted = replacedFile && (await isTrustedFile(replacedFile, directory))
+  await writeAtomically(shutdown, path, text, isTrusted ? replacedFile : undefined).catch((error) => {
+    if (!replacedFile || !inPlaceErrorCodes.has(error.code)) throw error
+    return writeFile(path, text)
+  })
+}
+
+/** Writes a temporary file with mode 600, or with the owner and mode of `like`, and renames it to `path`. */
+export async function writeAtomically(shutdown: Shutdown, path: string, text: string, like?: Stats): Promise<void> {
+  const temporaryPath = join(dirname(path), `.rmqctl-${randomUUID()}`)
   const removeHook = shutdown.addHook(() => rmSync(temporaryPath, {force: true}))
   try {
     const handle = await open(temporaryPath, 'wx', 0o600)
     try {
       await handle.writeFile(text)
-      if (replacedFile && (await isTrustedFile(replacedFile, directory))) await copyOwnerAndMode(handle, replacedFile)
+      if (like) await copyOwnerAndMode(handle, like)
       await handle.sync()
     } finally {
       await handle.close()
@@ -31,8 +40,7 @@ export async function replaceFile(shutdown: Shutdown, path: string, text: string
     await rename(temporaryPath, path)
   } catch (error) {
     await rm(temporaryPath, {force: true})
-    if (!replacedFile || !inPlaceErrorCodes.has((error as NodeJS.ErrnoException).code ?? '')) throw error
-    await writeFile(path, text)
+    throw error
   } finally {
     removeHook()
   }

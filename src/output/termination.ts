@@ -61,7 +61,11 @@ export class Termination {
     const exit = () => {
       this.#phase = 'exit'
       this.#updateListeners()
-      runHooks(this.#list('report'), () => raiseSignal(name))
+      runHooks(this.#list('report'), () => {
+        // proper-lockfile keeps a listener once it is loaded, which would let the command go on.
+        process.removeAllListeners(name)
+        raiseSignal(name)
+      })
     }
     if (this.#phase === 'work') this.exitAfterHooks(exit)
     else exit()

@@ -1,28 +1,22 @@
-import {randomUUID} from 'node:crypto'
 import {rmSync} from 'node:fs'
-import {lstat, mkdir, open, readdir, readlink, realpath, rename, rm, rmdir, stat} from 'node:fs/promises'
-import {hostname} from 'node:os'
-import {dirname, join, resolve} from 'node:path'
+import {lstat, mkdir, readlink, realpath, stat} from 'node:fs/promises'
+import {dirname, resolve} from 'node:path'
 import {ConfigError, ToolError} from '../../lib/errors.js'
 import {assertTrusted} from '../../lib/file_owners.js'
 import {poll} from '../../lib/poll.js'
-import {isRunning} from '../../lib/processes.js'
-import {syncDirectory} from '../../output/files.js'
+import {syncDirectory, writeAtomically} from '../../output/files.js'
 import {readTextFile} from '../../output/input.js'
 import type {Shutdown} from '../../output/signals.js'
 
 type Edit = (text: string) => string | Promise<string>
 
 const defaultLockTimeoutMs = 10_000
-/** The age at which the lock on a file counts as stale. A live writer updates the lock's timestamp more often. */
-const staleLockMs = 5000
+
+/** `stale` is the age in milliseconds at which a lock is taken over. `tryReplace` notices itself if that has done harm. */
+const lockOptions = {stale: 5000, update: 1000, realpath: false, onCompromised: () => {}}
 
 /**
- * Replaces a file atomically. The new file is readable only by its owner. Concurrent writers are serialised.
- *
- * A writer acquires the lock by creating the directory `FILE.lock`, writes the new content to a uniquely named file in it,
- * and renames that file over the target. If a file in that directory seems abandoned (`isStale`), the next writer removes
- * it. If the earlier writer is in fact still alive, its rename fails and it starts over, so no update is lost.
+ * Replaces a file atomically, under the lock `FILE.lock`. The new file is readable only by its owner.
  *
  * @param edit computes the new content from the old, which is '' for a new file. May be called several times.
  * @param lockTimeoutMs how long to wait for other writers
@@ -37,13 +31,12 @@ export async function rewriteFile(
 ): Promise<void> {
   const target = await resolveSymlinks(file)
   await assertRewritable(file)
-  const lockDirectory = `${target}.lock`
   try {
     await mkdir(dirname(target), {recursive: true, mode: 0o700})
     const options = {until: Boolean, intervalMs: () => 10 + Math.random() * 40, timeoutMs: lockTimeoutMs}
-    if (!(await poll(() => tryReplace(shutdown, target, lockDirectory, edit), options))) {
+    if (!(await poll(() => tryReplace(shutdown, target, edit), options))) {
       throw new ToolError(
-        `Another rmqctl process has locked the file. If the lock is stale, remove ${lockDirectory}.`,
+        `Another rmqctl process has locked the file. If the lock is stale, remove ${target}.lock.`,
         'temporary',
       )
     }
@@ -74,59 +67,34 @@ async function resolveSymlinks(file: string): Promise<string> {
   throw new ConfigError(`The file ${file} is a symlink loop.`)
 }
 
-/** Tries once to lock a file and replace its content. Returns false if another writer holds the lock. */
-async function tryReplace(shutdown: Shutdown, target: string, lockDirectory: string, edit: Edit): Promise<boolean> {
-  if (!(await mkdir(lockDirectory, {mode: 0o700}).then(() => true, falseOnErrorCodes('EEXIST')))) {
-    await removeStaleLock(lockDirectory)
-    return false
-  }
-  // The UUID keeps writers with the same process ID and hostname, as in containers, from renaming or removing each
-  // other's files.
-  const tempFile = join(lockDirectory, `${process.pid}@${hostname()}@${randomUUID()}`)
-  const removeHook = shutdown.addHook(() => rmSync(lockDirectory, {recursive: true, force: true}))
+/** Tries once to lock a file and replace its content. Returns false if another writer was in the way. */
+async function tryReplace(shutdown: Shutdown, target: string, edit: Edit): Promise<boolean> {
+  const release = await tryLock(target)
+  if (!release) return false
+  const removeHook = shutdown.addHook(() => rmSync(`${target}.lock`, {recursive: true, force: true}))
   try {
-    const handle = await open(tempFile, 'wx', 0o600)
-    // An edit may wait for the network.
-    const heartbeat = setInterval(() => handle.utimes(new Date(), new Date()).catch(() => {}), staleLockMs / 5).unref()
-    try {
-      // Another writer may have considered this lock stale and recreated the directory.
-      if ((await readdir(lockDirectory)).length > 1) return false
-      const text = await readTextFile(target).catch(falseOnErrorCodes('ENOENT'))
-      await handle.writeFile(await edit(text || ''))
-      await handle.sync()
-    } finally {
-      clearInterval(heartbeat)
-      await handle.close()
-    }
-    await rename(tempFile, target)
+    const read = () => readTextFile(target).catch((error) => (error.code === 'ENOENT' ? '' : Promise.reject(error)))
+    const text = await read()
+    const edited = await edit(text)
+    // A process that was suspended for long has lost its lock.
+    if ((await read()) !== text) return false
+    await writeAtomically(shutdown, target, edited)
     return true
-  } catch (error) {
-    return falseOnErrorCodes('ENOENT', 'EEXIST')(error)
   } finally {
-    await rm(tempFile, {force: true})
-    await rmdir(lockDirectory).catch(() => {})
     removeHook()
+    await release().catch(() => {})
   }
 }
 
-async function removeStaleLock(lockDirectory: string): Promise<void> {
-  for (const name of await readdir(lockDirectory).catch(() => [])) {
-    if (await isStale(join(lockDirectory, name), name)) await rm(join(lockDirectory, name), {force: true})
-  }
-  await rmdir(lockDirectory).catch(() => {})
-}
-
-/** The process ID alone is not enough, because it may have been reused or belong to another container. */
-async function isStale(file: string, name: string): Promise<boolean> {
-  const [pid, host] = name.split('@')
-  if (host === hostname() && !isRunning(Number(pid))) return true
-  const {mtimeMs} = await stat(file).catch(() => ({mtimeMs: Date.now()}))
-  return Math.abs(Date.now() - mtimeMs) > staleLockMs
-}
-
-const falseOnErrorCodes =
-  (...codes: string[]) =>
-  (error: unknown): false => {
-    if (codes.includes((error as NodeJS.ErrnoException).code ?? '')) return false
+/** Returns the function that releases the lock, or `undefined` if it is held or cannot be taken over. */
+async function tryLock(target: string): Promise<(() => Promise<void>) | undefined> {
+  const {lock} = await import('proper-lockfile')
+  try {
+    // Without this outer lock, two writers that find a stale lock at the same time could both take it over.
+    const releaseOuter = await lock(`${target}.lock`, lockOptions)
+    return await lock(target, lockOptions).finally(() => releaseOuter().catch(() => {}))
+  } catch (error) {
+    if (['ELOCKED', 'ENOTEMPTY'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined
     throw error
   }
+}

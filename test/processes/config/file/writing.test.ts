@@ -1,4 +1,4 @@
-import {spawn} from 'node:child_process'
+import {spawn, spawnSync} from 'node:child_process'
 import {once} from 'node:events'
 import {mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
@@ -74,6 +74,20 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', () => {
       expect(left(file)).toEqual(['x'])
     })
   }
+
+  it('does not keep a later Ctrl-C from ending the command', () => {
+    const code = `const {rewriteFile} = await import('${source}')
+      const shutdown = new (await import('${new URL('../../output/signals.ts', source)}')).Shutdown()
+      await rewriteFile(shutdown, process.argv[1], () => 'new')
+      await shutdown.defer('', async () => {
+        process.kill(process.pid, 'SIGINT')
+        while (!shutdown.signal.aborted) await new Promise((resolve) => setTimeout(resolve, 10))
+      })
+      shutdown.reraise()
+      console.log('went on')`
+    const args = ['--import', 'tsx', '--input-type=module', '-e', code, fresh('x')]
+    expect(spawnSync(process.execPath, args, {encoding: 'utf8'})).toMatchObject({signal: 'SIGINT', stdout: ''})
+  })
 
   it('is waited for while the writer is active', async () => {
     const file = fresh('x', 'old\n')

@@ -10,9 +10,9 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs'
-import {hostname, tmpdir} from 'node:os'
+import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import {afterAll, describe, expect, it, vi} from 'vitest'
+import {afterAll, describe, expect, it} from 'vitest'
 import {rewriteFile} from '../../../../src/config/file/writing.js'
 import {Shutdown} from '../../../../src/output/signals.js'
 import {writeTemporaryFile} from '../../../helpers/stub_broker.js'
@@ -67,42 +67,39 @@ describe.skipIf(process.platform === 'win32')('a file that is rewritten', () => 
 
 describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 60_000}, () => {
   const left = (file: string) => readdirSync(join(file, '..'))
-  const leave = (file: string, name: string, ageMs: number) => {
+  const leave = (file: string, ageMs: number) => {
     mkdirSync(`${file}.lock`)
-    writeFileSync(join(`${file}.lock`, name), 'half a te')
     const time = (Date.now() - ageMs) / 1000
-    utimesSync(join(`${file}.lock`, name), time, time)
+    utimesSync(`${file}.lock`, time, time)
   }
 
-  it('has another name for each writer, even if they have the same process ID', async () => {
-    const file = fresh('x', '')
-    const addName = (text: string) => `${text}${readdirSync(`${file}.lock`)}\n`
-    await rewriteFile(new Shutdown(), file, addName)
-    await rewriteFile(new Shutdown(), file, addName)
-    const [first, second] = readFileSync(file, 'utf8').split('\n')
-    expect(first).not.toBe(second)
-  })
-
-  for (const [description, name] of [
-    ['whose PID has been reused', `${process.pid}@${hostname()}`],
-    ['of another machine', '1@elsewhere'],
-  ] as const) {
-    it(`${description} is taken over when it is older than any write could take`, async () => {
-      const file = fresh('x', 'old')
-      leave(file, name, 60_000)
-      await rewriteFile(new Shutdown(), file, () => 'new', 40_000)
-      expect({text: readFileSync(file, 'utf8'), left: left(file)}).toEqual({text: 'new', left: ['x']})
-      leave(file, name, 0)
-      await expect(rewriteFile(new Shutdown(), file, () => 'newer', 100)).rejects.toMatchObject({exit: 'temporary'})
-      expect(readFileSync(file, 'utf8')).toBe('new')
-    })
-  }
-
-  it('does not block others if the writer created only the directory', async () => {
+  it('is taken over when it is older than any write could take', async () => {
     const file = fresh('x', 'old')
-    mkdirSync(`${file}.lock`)
+    leave(file, 60_000)
     await rewriteFile(new Shutdown(), file, () => 'new', 40_000)
     expect({text: readFileSync(file, 'utf8'), left: left(file)}).toEqual({text: 'new', left: ['x']})
+    leave(file, 0)
+    await expect(rewriteFile(new Shutdown(), file, () => 'newer', 100)).rejects.toMatchObject({exit: 'temporary'})
+    expect(readFileSync(file, 'utf8')).toBe('new')
+  })
+
+  it('is taken over by one writer at a time', async () => {
+    const lines = ['1', '2', '3', '4', '5', '6']
+    const takeOver = async () => {
+      const file = fresh('x', '')
+      leave(file, 60_000)
+      const append = (line: string) => rewriteFile(new Shutdown(), file, (text) => text + line, 40_000)
+      await Promise.all(lines.map((line) => append(line)))
+      return [...readFileSync(file, 'utf8')].sort()
+    }
+    expect(await Promise.all(Array.from({length: 20}, takeOver))).toEqual(Array(20).fill(lines))
+  })
+
+  it('is named if it cannot be taken over', async () => {
+    const file = fresh('x', 'old')
+    mkdirSync(`${file}.lock/other`, {recursive: true})
+    utimesSync(`${file}.lock`, 0, 0)
+    await expect(rewriteFile(new Shutdown(), file, () => 'new', 0)).rejects.toThrow(`remove ${file}.lock`)
   })
 })
 
@@ -111,15 +108,4 @@ it('does not replace a file that it cannot decode', async () => {
   const path = writeTemporaryFile('config.toml', bytes)
   await expect(rewriteFile(new Shutdown(), path, () => 'new')).rejects.toThrow()
   expect(readFileSync(path)).toEqual(bytes)
-})
-
-it('does not write if another process has entered the same lock directory', async () => {
-  const path = writeTemporaryFile('config.toml', 'old')
-  const shutdown = new Shutdown()
-  // The hook is added between the creation of the directory and that of the file in it.
-  vi.spyOn(shutdown, 'addHook').mockImplementation(() => {
-    writeFileSync(join(`${path}.lock`, '1@other@1'), '')
-    return () => {}
-  })
-  await expect(rewriteFile(shutdown, path, () => 'new', 0)).rejects.toThrow('has locked the file')
 })
