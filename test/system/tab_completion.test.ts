@@ -139,7 +139,7 @@ for (const [name, {argv, prompt, load}] of Object.entries(shells)) {
       await terminal.waitFor(/"name":"tab ä"/)
     })
 
-    it('does not wait for a slow broker, and has its names the next time', async () => {
+    it('waits for a slow broker only as long as RMQCTL_TAB_MS allows', async () => {
       const proxy = new InterceptingProxy(broker.url)
       onTestFinished(proxy.close)
       let respond = () => {}
@@ -153,8 +153,8 @@ for (const [name, {argv, prompt, load}] of Object.entries(shells)) {
       await terminal.press('Tab', 'Tab', 'C-u')
       await terminal.type('clear; echo went on\n')
       await terminal.waitFor(/^went on$/m)
-      await expect.poll(() => proxy.requestCount, {timeout: 8000}).toBeGreaterThan(0)
       respond()
+      await terminal.type('export RMQCTL_TAB_MS=20000\n')
       const complete = async () => {
         await terminal.press('C-u')
         await terminal.type('rmqctl delete_vhost ta')

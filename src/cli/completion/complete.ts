@@ -7,7 +7,6 @@ import {Io} from '../../output/io.js'
 import {measureWidth} from '../../output/width.js'
 import type {Program} from '../parser/invocation.js'
 import {findCandidates} from './candidates.js'
-import {refreshNames} from './live_names.js'
 import {escapeForBash, parseShellLine} from './shell_line.js'
 import type {CompletionCandidate, Completions} from './values.js'
 
@@ -31,10 +30,6 @@ export async function printCompletions(context: Context, program: Program, token
   const silentContext = {
     ...context,
     io: new Io({stdin: Readable.from([]), stdout: nullOutput, stderr: nullOutput}, io.options),
-  }
-  if (env.RMQCTL_TAB_REFRESH !== undefined) {
-    await refreshNames(silentContext, env.RMQCTL_TAB_REFRESH).catch(() => {})
-    return exitCodes.success
   }
   const findCompletions = (tokens: string[]) =>
     findCandidates(silentContext, program, tokens).catch(() => noCompletions)

@@ -1,14 +1,16 @@
 import {createHash} from 'node:crypto'
-import {mkdir, readdir, rename, rm, stat, writeFile} from 'node:fs/promises'
+import {mkdir, readdir, rm, stat} from 'node:fs/promises'
 import {dirname, join} from 'node:path'
 import {locateXdgDirectory} from '../../config/profiles.js'
-import {isTimeoutOrRateLimit} from '../../lib/errors.js'
 import {findOwnershipProblem} from '../../lib/file_owners.js'
+import type {Context} from '../../output/context.js'
+import {writeAtomically} from '../../output/files.js'
 import {readTextFile} from '../../output/input.js'
+import type {Shutdown} from '../../output/signals.js'
 
 const ttlMs = 30_000
-/** How long completion sends no further request after one has failed, or has been handed to a background process. */
-export const failureBackoffMs = 10_000
+/** How long completion sends no further request after one has failed. */
+const failureBackoffMs = 10_000
 const maxFileAgeMs = 24 * 3600 * 1000
 
 interface CachedResponse {
@@ -19,15 +21,13 @@ interface CachedResponse {
 interface CacheEntry {
   /** The responses by typed prefix. */
   responses: Record<string, CachedResponse>
-  /** When a request last failed or was handed to a background process. */
+  /** When a request last failed. */
   failedAt: number
-  /** Whether the broker responds too slowly for tab completion, so that names are fetched in the background. */
-  isSlow?: boolean
 }
 
 const maxResponses = 50
 
-export interface NameSource {
+interface NameSource {
   /** Identifies the broker, user, virtual host and object type. Only its hash is stored. */
   cacheKey: string
   prefix: string
@@ -35,54 +35,25 @@ export interface NameSource {
   request(): Promise<readonly string[]>
 }
 
-/**
- * Returns the names that begin with `prefix`, using a cache file that only the user can read.
- *
- * @param startRefresh runs `refreshCache` in the background if the broker is too slow; old names are returned meanwhile
- */
+/** Returns the names that begin with `prefix`, using a cache file that only the user can read. */
 export async function withNameCache(
-  env: NodeJS.ProcessEnv,
+  {env, shutdown}: Pick<Context, 'env' | 'shutdown'>,
   {cacheKey, prefix, request}: NameSource,
-  startRefresh: (() => Promise<void>) | undefined,
 ): Promise<readonly string[]> {
-  const cache = await openCache(env, cacheKey)
-  if (!cache) return request().catch(() => [])
-  const {entry, write} = cache
-  const isFresh = isWithin(ttlMs, entry.responses[prefix]?.fetchedAt ?? 0)
-  if (isFresh || isWithin(failureBackoffMs, entry.failedAt)) return findNames(entry, prefix)
-  let isSlow = Boolean(entry.isSlow && startRefresh)
-  try {
-    const names = isSlow ? undefined : await request()
-    if (names) return await write(addResponse(entry, prefix, names)).then(() => names)
-  } catch (error) {
-    isSlow = isTimeoutOrRateLimit(error)
-  }
-  const isWritten = await write({...entry, failedAt: Date.now(), isSlow})
-  if (isSlow && isWritten) await startRefresh?.()
-  return findNames(entry, prefix)
-}
-
-/** Fetches and caches the names. If that takes longer than `maxWaitMs`, later requests run in the background. */
-export async function refreshCache(env: NodeJS.ProcessEnv, {cacheKey, prefix, request}: NameSource, maxWaitMs: number) {
-  const startedAt = Date.now()
-  const names = await request()
-  const cache = await openCache(env, cacheKey)
-  await cache?.write({...addResponse(cache.entry, prefix, names), isSlow: !isWithin(maxWaitMs, startedAt)})
-}
-
-async function openCache(env: NodeJS.ProcessEnv, cacheKey: string) {
   const cacheHome = locateXdgDirectory(env, 'XDG_CACHE_HOME', '.cache')
   const file = join(cacheHome, 'rmqctl', 'names', createHash('sha256').update(cacheKey).digest('hex'))
   // Root may run with the home directory of another user, who must not be able to redirect it to other files.
-  if (await findOwnershipProblem(file)) return undefined
-  const entry: CacheEntry = (await readEntry(file).catch(() => undefined)) ?? {responses: {}, failedAt: 0}
+  if (await findOwnershipProblem(file)) return request().catch(() => [])
+  const entry = (await readEntry(file).catch(() => undefined)) ?? {responses: {}, failedAt: 0}
+  const isFresh = isWithin(ttlMs, entry.responses[prefix]?.fetchedAt ?? 0)
+  if (isFresh || isWithin(failureBackoffMs, entry.failedAt)) return findNames(entry, prefix)
+  const next = await request().then(
+    (names) => addResponse(entry, prefix, names),
+    () => ({...entry, failedAt: Date.now()}),
+  )
   // Without a cache, every completion sends a request.
-  const write = (next: CacheEntry) =>
-    writeEntry(file, next).then(
-      () => true,
-      () => false,
-    )
-  return {entry, write}
+  await writeEntry(shutdown, file, next).catch(() => {})
+  return findNames(next, prefix)
 }
 
 /** If nothing is cached for exactly `prefix`, the names are gathered from shorter and longer prefixes. */
@@ -99,11 +70,9 @@ function addResponse(entry: CacheEntry, prefix: string, names: readonly string[]
   return {responses, failedAt: 0}
 }
 
-async function writeEntry(file: string, entry: CacheEntry): Promise<void> {
-  const temporaryFile = `${file}.${process.pid}`
+async function writeEntry(shutdown: Shutdown, file: string, entry: CacheEntry): Promise<void> {
   await mkdir(dirname(file), {recursive: true, mode: 0o700})
-  await writeFile(temporaryFile, JSON.stringify(entry), {mode: 0o600, flag: 'wx'})
-  await rename(temporaryFile, file)
+  await writeAtomically(shutdown, file, JSON.stringify(entry))
   await removeExpiredFiles(dirname(file))
 }
 
@@ -111,11 +80,11 @@ async function writeEntry(file: string, entry: CacheEntry): Promise<void> {
 const isWithin = (durationMs: number, timestampMs: number) => Math.abs(Date.now() - timestampMs) < durationMs
 
 async function readEntry(file: string): Promise<CacheEntry | undefined> {
-  const {responses, failedAt, isSlow} = JSON.parse(await readTextFile(file)) as CacheEntry
+  const {responses, failedAt} = JSON.parse(await readTextFile(file)) as CacheEntry
   const isValid = Object.values(responses).every(
     ({names}) => Array.isArray(names) && names.every((name) => typeof name === 'string'),
   )
-  return isValid ? {responses, failedAt, isSlow: isSlow === true} : undefined
+  return isValid ? {responses, failedAt} : undefined
 }
 
 async function removeExpiredFiles(directory: string): Promise<void> {

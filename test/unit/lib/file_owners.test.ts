@@ -259,9 +259,8 @@ describe.skipIf(process.platform === 'win32')('a program that a file names', () 
     const starting = readdirSync('src', {recursive: true, encoding: 'utf8'})
       .filter((name) => name.endsWith('.ts'))
       .filter((name) => /child_process|cross-spawn|spawnProgram/.test(readFileSync(join('src', name), 'utf8')))
-    // executables.ts defines spawnProgram, live_names.ts starts only rmqctl itself, and pager.ts reads only the environment.
+    // executables.ts defines spawnProgram, and pager.ts reads only the environment.
     expect(starting.sort()).toEqual([
-      'cli/completion/live_names.ts',
       'cli/help/pager.ts',
       'cli/via/run.ts',
       'config/executables.ts',

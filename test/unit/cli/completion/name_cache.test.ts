@@ -2,11 +2,14 @@ import {chmodSync, readdirSync, statSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {describe, expect, it} from 'vitest'
 import {withNameCache} from '../../../../src/cli/completion/name_cache.js'
+import {Shutdown} from '../../../../src/output/signals.js'
 import {writeTemporaryFile} from '../../../helpers/stub_broker.js'
+
+const contextIn = (home: string) => ({env: {XDG_CACHE_HOME: home}, shutdown: new Shutdown()})
 
 describe.skipIf(process.platform === 'win32')('the cache of names', () => {
   const complete = (home: string, cluster: string) =>
-    withNameCache({XDG_CACHE_HOME: home}, {cacheKey: cluster, prefix: '', request: async () => [cluster]}, undefined)
+    withNameCache(contextIn(home), {cacheKey: cluster, prefix: '', request: async () => [cluster]})
 
   it('does not offer those of another cluster', async () => {
     const home = dirname(writeTemporaryFile('empty', ''))
@@ -23,6 +26,6 @@ describe.skipIf(process.platform === 'win32')('the cache of names', () => {
 
 it.skipIf(process.platform === 'win32')('other users cannot list the cache of names', async () => {
   const home = dirname(writeTemporaryFile('empty', ''))
-  await withNameCache({XDG_CACHE_HOME: home}, {cacheKey: 'a', prefix: '', request: async () => []}, undefined)
+  await withNameCache(contextIn(home), {cacheKey: 'a', prefix: '', request: async () => []})
   expect(statSync(join(home, 'rmqctl/names')).mode & 0o777).toBe(0o700)
 })
