@@ -1,24 +1,15 @@
 import {once} from 'node:events'
 import {shellSplit} from '../../lib/shell_split.js'
 import type {Context} from '../../output/context.js'
-import type {Output} from '../../output/io.js'
 import {escapeStyledForTerminal} from '../../output/terminal.js'
 import {raiseSignal} from '../../output/termination.js'
-import {measureWidth} from '../../output/width.js'
 
-/** Prints help, which has no final newline, through `$PAGER` or less if it is taller than the terminal. */
+/** Prints help, which has no final newline, through `$PAGER` or less on a terminal. */
 export async function printPaged({io, env}: Context, text: string): Promise<void> {
   const {stdout} = io
   const isTerminal = stdout.isInteractive && stdout.canRedraw && !stdout.isBuffered && io.stdin.isTTY
-  const needsPager = isTerminal && isTallerThan(stdout, text)
-  const isPaged = needsPager && (await runPager(env, escapeStyledForTerminal(io.redactor.text(`${text}\n`))))
+  const isPaged = isTerminal && (await runPager(env, escapeStyledForTerminal(io.redactor.text(`${text}\n`))))
   if (!isPaged) io.print(`${text}\n`)
-}
-
-function isTallerThan({rows, columns}: Output, text: string): boolean {
-  if (!rows || !columns) return false
-  const countRows = (line: string) => Math.max(1, Math.ceil(measureWidth(line) / columns))
-  return text.split('\n').reduce((sum, line) => sum + countRows(line), 0) > rows
 }
 
 /** Returns whether a pager ran. Its exit code is ignored, since some pagers report Ctrl-C as a failure. */

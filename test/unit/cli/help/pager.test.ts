@@ -6,7 +6,7 @@ import {printPaged} from '../../../../src/cli/help/pager.js'
 import {createContext, type ProcessLike} from '../../../../src/output/context.js'
 
 describe.skipIf(process.platform === 'win32')('printPaged', () => {
-  const tallText = 'one\ntwo\nthree'
+  const page = 'one\ntwo\nthree'
   let directory: string
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), 'rmqctl-pager-'))
@@ -15,32 +15,25 @@ describe.skipIf(process.platform === 'win32')('printPaged', () => {
   })
   afterEach(() => rmSync(directory, {recursive: true}))
 
-  /** Prints on a terminal of two rows. `paged` is what less got: a line with its settings, then the text. */
-  async function print({text = tallText, env = {}, stdin = {isTTY: true}, stdout = {}, isCompatibilityMode = false}) {
+  /** Prints on a terminal. `paged` is what less got: a line with its settings, then the text. */
+  async function print({text = page, env = {}, stdin = {isTTY: true}, stdout = {}, isCompatibilityMode = false}) {
     let printed = ''
-    const stream = {isTTY: true, columns: 10, rows: 2, write: (chunk: string) => (printed += chunk), ...stdout}
+    const stream = {isTTY: true, write: (chunk: string) => (printed += chunk), ...stdout}
     const runtime = {stdin, stdout: stream, stderr: stream, env: {PATH: `${directory}:${process.env.PATH}`, ...env}}
     await printPaged(createContext({runtime: runtime as unknown as ProcessLike, isCompatibilityMode}), text)
     const file = join(directory, 'less.out')
     return {printed, paged: existsSync(file) ? readFileSync(file, 'utf8') : undefined}
   }
 
-  it('passes tall text to less, without the variables of rmqctl', async () => {
-    expect(await print({env: {RMQCTL_PASSWORD: 's3cret'}})).toEqual({printed: '', paged: `FRX||\n${tallText}\n`})
+  it('passes the text to less, without the variables of rmqctl', async () => {
+    expect(await print({env: {RMQCTL_PASSWORD: 's3cret'}})).toEqual({printed: '', paged: `FRX||\n${page}\n`})
   })
 
   it('respects PAGER and LESS', async () => {
-    expect((await print({env: {PAGER: "less '-P a'", LESS: ''}})).paged).toBe(`|-P a|\n${tallText}\n`)
-  })
-
-  it('counts the rows of a line that the terminal wraps', async () => {
-    expect((await print({text: 'x'.repeat(20)})).paged).toBeUndefined()
-    expect((await print({text: 'x'.repeat(21)})).paged).toBeDefined()
+    expect((await print({env: {PAGER: "less '-P a'", LESS: ''}})).paged).toBe(`|-P a|\n${page}\n`)
   })
 
   it.each([
-    ['the text fits', {stdout: {rows: 3}}],
-    ['the height is unknown', {stdout: {rows: 0}}],
     ['stdout is a pipe', {stdout: {isTTY: false}}],
     ['stdout is a dumb terminal', {env: {TERM: 'dumb'}}],
     ['stdin is a pipe', {stdin: {isTTY: false}}],
@@ -50,7 +43,7 @@ describe.skipIf(process.platform === 'win32')('printPaged', () => {
     ['PAGER needs a shell', {env: {PAGER: 'less | less'}}],
     ['the pager is missing', {env: {PATH: '/nonexistent'}}],
   ])('prints plainly if %s', async (_, options) => {
-    expect(await print(options)).toEqual({printed: `${tallText}\n`, paged: undefined})
+    expect(await print(options)).toEqual({printed: `${page}\n`, paged: undefined})
   })
 
   it('is silent if the pager quits early, and stops ignoring Ctrl-C', async () => {
