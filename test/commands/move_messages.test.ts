@@ -20,9 +20,9 @@ describe('move_messages', () => {
     expect(await run('move_messages')).toMatchObject({exitCode: 64, stdout: ''})
   })
 
-  it.each(['--exchange', '--to-exchange'])('refers to the guide for %s', async (option) => {
+  it('refers to the guide for --exchange', async () => {
     const stderr = expect.stringContaining('rmqctl help guides/messages')
-    expect(await run('move_messages', 'a', option, 'events')).toMatchObject({exitCode: 64, stderr})
+    expect(await run('move_messages', 'a', '--exchange', 'events')).toMatchObject({exitCode: 64, stderr})
   })
 
   it('moves all messages in order, and removes its temporary objects', async () => {

@@ -67,7 +67,6 @@ const commandAdvice: Record<string, string> = {
   'delete_binding --queue': '<destination> is an argument',
   'move_messages --queue': '<source> and <destination> are arguments',
   'move_messages --exchange': "to move messages to an exchange, see 'rmqctl help guides/messages'",
-  'move_messages --to-exchange': "to move messages to an exchange, see 'rmqctl help guides/messages'",
   'declare_queue --durable': 'queues are durable unless you add --transient',
   'declare_queue --dead-letter-exchange': 'use --argument x-dead-letter-exchange=NAME, or a policy',
   'declare_queue --max-length': 'use --argument x-max-length=COUNT, or a policy',
