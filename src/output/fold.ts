@@ -1,5 +1,5 @@
 import {commandMarker} from '../lib/text.js'
-import {measureWidth} from './width.js'
+import {fillLines, measureWidth} from './width.js'
 
 /** Matches a word and the spaces before it. Quoted text is one word, but `queue's` starts no quotation. */
 const wordPattern = / *(?:\\[^ ]|(?<!\w)'[^']*'|"[^"]*"|[^ ])+/g
@@ -31,16 +31,7 @@ function foldLine(line: string, width: number, margin: string): string {
 
 function foldProse(text: string, width: number, margin: string): string {
   if (measureWidth(text) <= width) return text
-  const lines: string[] = []
-  let line = ''
-  for (const phrase of splitPhrases(text, width - margin.length)) {
-    if (line === '' || measureWidth(line + phrase) <= width) line += phrase
-    else {
-      lines.push(line)
-      line = margin + phrase.trimStart()
-    }
-  }
-  return [...lines, line].join('\n')
+  return fillLines(splitPhrases(text, width - margin.length), width, margin.length).join('\n')
 }
 
 /** Splits a line into the parts that must stay whole: options with their values, quotations that fit, and words. */

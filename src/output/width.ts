@@ -18,25 +18,25 @@ interface WrapOptions {
 
 /** Wraps one line of text, after a space or a comma if possible. */
 export function wrapText(text: string, width: number, {indent = 0, keepsWords = false}: WrapOptions = {}): string[] {
-  const lines: string[] = []
-  for (let remaining = splitGraphemes(text); remaining.length > 0;) {
-    const margin = lines.length === 0 ? 0 : indent
-    // A single character may be wider than the line.
-    const end = findBreak(remaining, Math.max(1, takeFitting(remaining, width - margin).length), keepsWords)
-    lines.push(' '.repeat(margin) + remaining.slice(0, end).join('').trimEnd())
-    remaining = remaining.slice(end)
-  }
-  return lines
+  if (keepsWords) return fillLines(text.split(/(?<! )(?= )/), width, indent)
+  const breakIfLong = (word: string) => (measureWidth(word.trim()) > width - indent ? splitGraphemes(word) : word)
+  return fillLines(text.split(/(?<! )(?= )|(?<=,)/).flatMap(breakIfLong), width, indent)
 }
 
-/** Chooses where to wrap a text of which `fittingCount` characters fit on a line. Returns the length of the first line. */
-function findBreak(characters: readonly string[], fittingCount: number, keepsWords: boolean): number {
-  if (characters.length <= fittingCount) return characters.length
-  const isBreak = (character: string, index: number) =>
-    character === ' ' || (character === ',' && index < fittingCount && !keepsWords)
-  const lastBreak = characters.slice(0, fittingCount + 1).findLastIndex(isBreak)
-  if (lastBreak > 0) return lastBreak + 1
-  return keepsWords ? characters.indexOf(' ', fittingCount) + 1 || characters.length : fittingCount
+/** Puts as many parts on each line as fit. A part begins with the spaces before it, and is never broken. */
+export function fillLines(parts: readonly string[], width: number, indent: number): string[] {
+  const lines: string[] = []
+  let [line, lineWidth] = ['', 0]
+  for (const part of parts) {
+    lineWidth += measureWidth(part)
+    if (lineWidth <= width || line.trim() === '') line += part
+    else {
+      lines.push(line.trimEnd())
+      line = ' '.repeat(indent) + part.trimStart()
+      lineWidth = measureWidth(line)
+    }
+  }
+  return line.trim() === '' ? lines : [...lines, line.trimEnd()]
 }
 
 export const splitGraphemes = (text: string): string[] =>
