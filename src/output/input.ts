@@ -3,7 +3,6 @@
  * modules that may read input themselves.
  */
 
-import {isUtf8} from 'node:buffer'
 import {closeSync, createReadStream, openSync, readSync} from 'node:fs'
 import {open} from 'node:fs/promises'
 import type {Readable} from 'node:stream'
@@ -42,28 +41,30 @@ export function assertSize(byteCount: number, megabytes: number, source: string)
   if (byteCount > megabytes * 1e6) throw new UnreadableInput(source, `larger than the limit of ${megabytes} MB`)
 }
 
-const detectEncoding = ([first, second]: Buffer) =>
-  first === 0xff && second === 0xfe ? 'utf-16le' : first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
+const utf16ByMark: Record<string, string> = {fffe: 'utf-16le', feff: 'utf-16be'}
+const findUtf16 = (start: Buffer): string | undefined => utf16ByMark[start.toString('hex', 0, 2)]
 
-/** A NUL byte indicates binary data, UTF-32, or UTF-16 without a byte order mark. */
-function decodeUtf8(bytes: Buffer, source: string): string {
-  if (!isUtf8(bytes) || bytes.includes(0)) throw new NotText(source)
-  return bytes.toString()
-}
+/** Decodes the successive parts of one input. */
+type Decode = (part: Buffer, isLast: boolean) => string
 
-/** Creates a function that converts successive chunks of UTF-16 to UTF-8. */
-function createUtf16Transcoder(encoding: string, source: string) {
-  const decoder = new TextDecoder(encoding, {fatal: true, ignoreBOM: true})
-  return (chunk: Buffer, isLast: boolean): Buffer => {
+/** Creates a strict decoder, which follows a byte order mark and removes it. It throws NotText. */
+function createDecoder(source: string): Decode {
+  let decoder: TextDecoder | undefined
+  let start: Buffer | undefined
+  return (part, isLast) => {
+    const bytes = start && !decoder ? Buffer.concat([start, part]) : part
+    start = bytes
+    // A pipe may deliver the first byte of the mark alone. Neither 0xfe nor 0xff occurs in UTF-8.
+    if (!decoder && !isLast && bytes.length === 1 && bytes.readUint8() >= 0xfe) return ''
+    decoder ??= new TextDecoder(findUtf16(bytes), {fatal: true})
     try {
-      return Buffer.from(decoder.decode(chunk, {stream: !isLast}))
-    } catch {
-      throw new NotText(source)
-    }
+      const text = decoder.decode(bytes, {stream: !isLast})
+      // NUL indicates binary data, UTF-32, or UTF-16 without a mark.
+      if (!text.includes('\0')) return text
+    } catch {}
+    throw new NotText(source)
   }
 }
-
-const stripBom = (text: string) => text.replace(/^\ufeff/, '')
 
 /**
  * Decodes UTF-8, or UTF-16 with a byte order mark, which Windows PowerShell writes. The mark is removed, and a line that ends
@@ -71,11 +72,8 @@ const stripBom = (text: string) => text.replace(/^\ufeff/, '')
  *
  * @throws NotText, which names `source`
  */
-export function decodeText(bytes: Buffer, source: string): string {
-  const encoding = detectEncoding(bytes)
-  const utf8 = encoding === 'utf-8' ? bytes : createUtf16Transcoder(encoding, source)(bytes, true)
-  return stripBom(decodeUtf8(utf8, source)).replace(/\r(?!\n)/g, '\n')
-}
+export const decodeText = (bytes: Buffer, source: string): string =>
+  createDecoder(source)(bytes, true).replace(/\r(?!\n)/g, '\n')
 
 /** Reads a file and decodes it with `decodeText`. @throws UnreadableInput, or a file system error */
 export const readTextFile = async (path: string, megabytes = inputLimits.settings): Promise<string> =>
@@ -95,7 +93,6 @@ export function readTextFileSync(path: string, megabytes = inputLimits.settings)
   }
 }
 
-type Bytes = AsyncIterable<Buffer> | Iterable<Buffer>
 type Chunks = AsyncIterable<Buffer | string> | Iterable<Buffer>
 
 async function collect(input: Chunks, megabytes: number, source: string): Promise<Buffer> {
@@ -122,13 +119,15 @@ export const openInput = async (io: Io, path: string): Promise<Readable> =>
 export const readBytes = async (io: Io, path: string): Promise<Buffer> =>
   collect(await openInput(io, path), inputLimits.message, path === '-' ? 'standard input' : path)
 
-/** Yields the bytes of each line, without the byte order mark of UTF-8. @throws UnreadableInput */
-export async function* readPayloadLines(input: Bytes, source: string): AsyncGenerator<Buffer> {
+/** Yields the bytes of each line, without LF or CRLF, and without the byte order mark of UTF-8. @throws UnreadableInput */
+export async function* readPayloadLines(input: Chunks, source: string): AsyncGenerator<Buffer> {
   let isFirst = true
-  for await (const line of splitLines(input, source, inputLimits.message)) {
-    if (isFirst && detectEncoding(line) !== 'utf-8')
+  // Latin-1 has a character for each byte.
+  for await (const line of splitLines(input, source, inputLimits.message, (part) => part.toString('latin1'))) {
+    if (isFirst && findUtf16(Buffer.from(line.slice(0, 2), 'latin1')))
       throw new UnreadableInput(source, 'in UTF-16, whose lines cannot be split as bytes: save it as UTF-8')
-    yield isFirst && line.subarray(0, 3).toString() === '\ufeff' ? line.subarray(3) : line
+    const content = isFirst ? line.replace(/^\xef\xbb\xbf/, '') : line
+    if (content !== '') yield Buffer.from(withoutNewline(content), 'latin1')
     isFirst = false
   }
 }
@@ -139,50 +138,29 @@ export async function* readTextLines(
   source: string,
   megabytes = inputLimits.settings,
 ): AsyncGenerator<string, undefined> {
-  let isFirst = true
-  for await (const line of splitLines(toUtf8(input, source), source, megabytes)) {
-    const text = decodeUtf8(line, source)
-    yield isFirst ? stripBom(text) : text
-    isFirst = false
-  }
+  for await (const line of splitLines(input, source, megabytes, createDecoder(source))) yield withoutNewline(line)
 }
 
-async function* toUtf8(input: Chunks, source: string): AsyncGenerator<Buffer> {
-  let pending: Buffer = Buffer.alloc(0)
-  let transcode: ReturnType<typeof createUtf16Transcoder> | undefined
+/** Yields each line with its LF, as soon as that has arrived. */
+async function* splitLines(input: Chunks, source: string, megabytes: number, decode: Decode): AsyncGenerator<string> {
+  let [line, size] = ['', 0]
   for await (const chunk of input) {
-    pending = Buffer.concat([pending, Buffer.from(chunk)])
-    // A pipe may deliver the first byte of the byte order mark alone. Neither 0xfe nor 0xff occurs in UTF-8.
-    if (!transcode && pending.length < 2 && (pending[0] ?? 0xff) >= 0xfe) continue
-    transcode ??=
-      detectEncoding(pending) === 'utf-8' ? (bytes) => bytes : createUtf16Transcoder(detectEncoding(pending), source)
-    yield transcode(pending, false)
-    pending = Buffer.alloc(0)
-  }
-  yield transcode ? transcode(pending, true) : pending
-}
-
-/** Splits bytes into lines. A line ends with LF or CRLF; a lone CR is part of the line. */
-async function* splitLines(input: Bytes, source: string, megabytes: number): AsyncGenerator<Buffer> {
-  let parts: Buffer[] = []
-  let size = 0
-  let isFirst = true
-  for await (const chunk of input) {
-    let start = 0
-    for (let end = chunk.indexOf(10); end >= 0; end = chunk.indexOf(10, start)) {
-      yield stripCarriageReturn(Buffer.concat([...parts, chunk.subarray(start, end)]))
-      parts = []
+    const bytes = Buffer.from(chunk)
+    // Decoding up to one LF at a time yields the lines before an invalid one.
+    for (let start = 0, end = 0; start < bytes.length; start = end) {
+      end = bytes.indexOf(10, start) + 1 || bytes.length
+      size += end - start
+      assertSize(size, megabytes, `a line of ${source}`)
+      const [text, next] = decode(bytes.subarray(start, end), false).split('\n')
+      line += text
+      if (next === undefined) continue
+      yield `${line}\n`
+      line = next
       size = 0
-      isFirst = false
-      start = end + 1
     }
-    size += chunk.length - start
-    assertSize(size, megabytes, `a line of ${source}`)
-    if (start < chunk.length) parts.push(chunk.subarray(start))
   }
-  const last = Buffer.concat(parts)
-  // An editor may save an empty file with a byte order mark.
-  if (last.length > 0 && !(isFirst && last.equals(Buffer.from('\ufeff')))) yield last
+  line += decode(Buffer.alloc(0), true)
+  if (line !== '') yield line
 }
 
-const stripCarriageReturn = (line: Buffer) => (line.at(-1) === 13 ? line.subarray(0, -1) : line)
+const withoutNewline = (line: string) => (line.endsWith('\n') ? line.slice(0, line.endsWith('\r\n') ? -2 : -1) : line)

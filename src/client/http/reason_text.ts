@@ -10,7 +10,7 @@ export function decodeReason(value: unknown): unknown {
     return withoutPasswordParts(value.replaceAll('&lt;', '<').replaceAll('&gt;', '>').replaceAll('&amp;', '&'))
   }
   if (!Array.isArray(value)) return value
-  return isCharlist(value) ? decodeCharlist(value) : value.map(decodeReason)
+  return isCharlist(value) ? Buffer.from(value).toString() : value.map(decodeReason)
 }
 
 /**
@@ -34,20 +34,10 @@ export function formatReason(value: unknown): string {
   return `${head}: ${tail.map((item) => JSON.stringify(item)).join(', ')}`
 }
 
-const isCharacter = (code: unknown) =>
-  typeof code === 'number' &&
-  Number.isInteger(code) &&
-  code <= 0x10ffff &&
-  (code >= 32 || /\s/.test(String.fromCharCode(code)))
+const isTextByte = (code: unknown) =>
+  typeof code === 'number' && code <= 255 && (code >= 32 || /\s/.test(String.fromCharCode(code)))
 
-const isCharlist = (list: unknown[]): list is number[] => list.length > 0 && list.every(isCharacter)
-
-function decodeCharlist(codes: readonly number[]): string {
-  if (codes.some((code) => code > 255)) return codes.map((code) => String.fromCodePoint(code)).join('')
-  const bytes = Buffer.from(codes)
-  const text = bytes.toString('utf8')
-  return text.includes('\ufffd') ? bytes.toString('latin1') : text
-}
+const isCharlist = (list: unknown[]): list is number[] => list.length > 0 && list.every(isTextByte)
 
 /** The first match wins. `noproc` precedes the internal error 541, because a reason may contain both. */
 const causePatterns: ReadonlyArray<readonly [BrokerCause, RegExp]> = [

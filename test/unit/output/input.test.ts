@@ -47,6 +47,16 @@ describe('text input', () => {
     await expect(linesOf([bytes])).rejects.toThrow(NotText)
   })
 
+  it('has no line break at U+2028', async () => {
+    expect(await linesOf([Buffer.from('a\u2028b\u2029c\n')])).toEqual(['a\u2028b\u2029c'])
+  })
+
+  it('yields the lines before an invalid one', async () => {
+    const lines = readTextLines([latin1('a\nä\n')], 'input')
+    expect((await lines.next()).value).toBe('a')
+    await expect(lines.next()).rejects.toThrow(NotText)
+  })
+
   it('is read by no other module', () => {
     const reads =
       /import [^;]*?\b(readFile|readFileSync|readSync|createReadStream)\b[^']*'node:fs|\.(readFile|readLines|createReadStream|setEncoding)\(|'node:(stream\/consumers|readline)|TextDecoder|of (process\.stdin|stdin\(\))|stdin(\(\))?\.(on|once|read|pipe)\(/
@@ -227,11 +237,18 @@ describe('input beyond its limit', () => {
     ['whoami --username a --password-file FILE', 10, 78],
     ['publish_message --routing-key q --file FILE', 200, 65],
     ['publish_message --routing-key q --each-line --file FILE', 200, 65],
-    ['publish_message --from FILE', 200, 65],
   ])('is refused by %s at %i MB', async (line, limit, exitCode) => {
     const {env, writes} = await startStubBroker(responses)
     const stderr = expect.stringContaining(`larger than the limit of ${limit} MB`)
     expect(await runShared(line.replace('FILE', writeHugeFile()).split(' '), {env})).toMatchObject({exitCode, stderr})
+    expect(writes()).toEqual([])
+  })
+
+  it('is refused by publish_message --from at 200 MB in a line', async () => {
+    const {env, writes} = await startStubBroker(responses)
+    const file = writeTemporaryFile('huge', Buffer.alloc(200e6 + 1, 'a'))
+    const stderr = expect.stringContaining('larger than the limit of 200 MB')
+    expect(await runShared(['publish_message', '--from', file], {env})).toMatchObject({exitCode: 65, stderr})
     expect(writes()).toEqual([])
   })
 

@@ -28,7 +28,7 @@ describe('a broker error', () => {
       'invalid_regexp: "é(", "miss", 3',
       /invalid_regexp: "é\(", "miss", 3\.$/,
     ],
-    [400, {error: 'bad_request', reason: [[233, 33]]}, 'dataError', '"é!"', /"é!"/],
+    [400, {error: 'bad_request', reason: [[195, 169, 33]]}, 'dataError', '"é!"', /"é!"/],
     [
       404,
       {error: 'Object Not Found', reason: 'Not Found'},
