@@ -7,7 +7,7 @@ import {expect, it} from 'vitest'
 import {root} from '../helpers/paths.js'
 
 const argsByCommand = {
-  biome: ['check', '.'],
+  biome: ['check', '--error-on-warnings', '.'],
   knip: ['--cache'],
   tsc: ['--noEmit', '--incremental', '--tsBuildInfoFile', 'node_modules/.cache/tsc/tsconfig.tsbuildinfo'],
 }
