@@ -209,7 +209,7 @@ describe('a stored login', () => {
 
   it('counts as missing if its file is damaged', async () => {
     await logIn()
-    writeFileSync(`${listFiles()[0]}`, '{"accessToken": "s3cret')
+    writeFileSync(listFiles()[0] ?? expect.unreachable(), '{"accessToken": "s3cret')
     expect(await run('list_users')).toMatchObject(notLoggedIn)
   })
 

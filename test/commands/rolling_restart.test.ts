@@ -131,7 +131,10 @@ Notes:
     })
 
     it('runs no program in a dry run, even with --yes', async () => {
-      await run(...urls('mq1'), 'rolling_restart', ...exec(), '--yes', '--dry-run')
+      expect(await run(...urls('mq1'), 'rolling_restart', ...exec(), '--yes', '--dry-run')).toMatchObject({
+        exitCode: 0,
+        stdout: expect.stringContaining('3. rabbit@mq1'),
+      })
       expect(cluster.events).toEqual([])
     })
 

@@ -55,7 +55,9 @@ Credentials:   RMQCTL_PASSWORD
 
   it('escapes a name that would forge a line', async () => {
     mockUser(['a\nUser: root'])
-    expect((await run('whoami')).stdout).not.toMatch(/^User: root/m)
+    const {exitCode, stdout} = await run('whoami')
+    expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: expect.stringContaining('a\\u{a}User: root')})
+    expect(stdout).not.toMatch(/^User: root/m)
   })
 
   it.each([

@@ -23,7 +23,9 @@ describe.each(['delete_queue', 'purge_queue'])('%s of a misspelt queue', (comman
   })
 
   it('lists no queues for a script', async () => {
-    expect((await run(command, 'invoces')).stderr).not.toContain('invoices')
+    const {stderr} = await run(command, 'invoces')
+    expect(stderr).toMatch(/was not found|No such queue/)
+    expect(stderr).not.toContain('invoices')
     expect(broker.requests).not.toContain('GET /queues')
   })
 
@@ -47,8 +49,15 @@ describe('a pattern in place of a name', () => {
     expect((await onTerminal.runAs('rabbitmqctl', {}, command, name)).stderr).not.toContain('use --match')
   })
 
-  it.each([['plain'], ['a*', '--json'], ['a*', '--if-exists']])('gets no hint: %s %s', async (...args) => {
-    expect((await run('purge_queue', ...args)).stderr).not.toContain('--match')
+  it.each([
+    ['plain', 65],
+    ['a* --json', 65],
+    ['a* --if-exists', 0],
+  ])('gets no hint: %s', async (line, exitCode) => {
+    expect(await run('purge_queue', ...line.split(' '))).toMatchObject({
+      exitCode,
+      stderr: expect.not.stringContaining('--match'),
+    })
   })
 
   it('gets no hint if a queue has that name', async () => {

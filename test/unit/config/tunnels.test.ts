@@ -193,7 +193,10 @@ describe.skipIf(process.platform === 'win32')('a tunnel', () => {
   })
 
   it('is not opened for shell completion', async () => {
-    await rmqctl('__complete bash rmqctl delete_user a', {RMQCTL_SSH: 'bastion'})
+    expect(await rmqctl('__complete delete_user a', {RMQCTL_SSH: 'bastion'})).toMatchObject({
+      exitCode: 0,
+      stdout: ':4\n',
+    })
     expect(readCalls()).toEqual([])
   })
 })
@@ -361,7 +364,8 @@ describe.skipIf(process.platform === 'win32')('a profile whose context leads to 
   })
 
   it('loses its pin together with the setting kubernetes', async () => {
-    await rmqctl('config edit default url=https://mq --unset kubernetes')
+    expect(await rmqctl('config edit default url=https://mq --unset kubernetes')).toMatchObject({exitCode: 0})
+    expect(config.read()).toContain('url = "https://mq"')
     expect(config.read()).not.toContain('kube')
   })
 })

@@ -184,14 +184,17 @@ describe('a global option after help', () => {
   })
 
   it.each([
-    ['rmqctl', '--via-always help'],
-    ['rmqctl', 'help --list-commands'],
-    ['rmqctl', 'help list_queues -q'],
-    ['rmqctl', 'list_queues --via'],
-    ['rabbitmqctl', 'help --via'],
-    ['rabbitmqctl', 'help -q'],
-  ])('is not assumed in %s %s', async (program, line) => {
-    expect((await terminal.runAs(program, {}, ...line.split(' '))).stderr).not.toContain(hint)
+    ['rmqctl', '--via-always help', 0],
+    ['rmqctl', 'help --list-commands', 0],
+    ['rmqctl', 'help list_queues -q', 0],
+    ['rmqctl', 'list_queues --via', 64],
+    ['rabbitmqctl', 'help --via', 64],
+    ['rabbitmqctl', 'help -q', 0],
+  ])('is not assumed in %s %s', async (program, line, exitCode) => {
+    expect(await terminal.runAs(program, {}, ...line.split(' '))).toMatchObject({
+      exitCode,
+      stderr: expect.not.stringContaining(hint),
+    })
   })
 })
 
@@ -219,7 +222,10 @@ describe('an unquoted template of --via', () => {
   it.each(['--via docker exec -i c stop_app', '--via ssh mq1 stop_app'])(
     'gets no hint in rabbitmqctl %s',
     async (line) => {
-      expect((await runAs('rabbitmqctl', {}, ...line.split(' '))).stderr).not.toContain('template in quotes')
+      expect(await runAs('rabbitmqctl', {}, ...line.split(' '))).toMatchObject({
+        exitCode: 64,
+        stderr: expect.not.stringContaining('template in quotes'),
+      })
     },
   )
 })

@@ -73,12 +73,13 @@ const stopThirdNode = () =>
 describe('a queue whose step has failed', () => {
   it('takes no further step, and no request is journaled for it', async () => {
     const step = vi.fn(async () => {})
-    await runPhases(createItem(), async (group) => {
+    const failure = await runPhases(createItem(), async (group) => {
       const {members} = group
       await group.forEach(members, () => Promise.reject(new ToolError('refused', 'unavailable')))
       await group.forEach(members, step)
       await group.forEachJournaled(members, () => ({action: 'delete', queue: 'orders'}), step)
     })
+    expect(failure?.message).toContain('refused')
     expect(step).not.toHaveBeenCalled()
     expect(readJournal()).not.toContain('pending')
   })
@@ -126,6 +127,7 @@ describe('the inspection after an interruption', () => {
   it('removes a request from the stored journal once it has checked it', async () => {
     broker.addQueue('orders', [], quorum)
     await runPhases({...createItem(quorum, classic), pending: {action: 'delete', queue: 'orders'}}, inspectQueues)
+    expect(readJournal()).toContain('orders')
     expect(readJournal()).not.toContain('pending')
   })
 
@@ -221,6 +223,7 @@ describe('a temporary queue', () => {
       definition: {'max-length': 1},
     })
     expect(await runPhases(createItem(), createTemporaryQueues)).toBeUndefined()
+    expect(broker.queues.has(temporary)).toBe(true)
   })
 
   it.each([

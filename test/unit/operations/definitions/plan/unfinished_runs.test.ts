@@ -375,7 +375,11 @@ describe('with an interrupted run', () => {
     it('--abort names only the users that it has unblocked', async () => {
       interrupt()
       connectionLimit = 9
-      expect((await run('apply', '--abort')).stdout).not.toContain('Unblocked')
+      expect(await run('apply', '--abort')).toMatchObject({
+        exitCode: 0,
+        stdout: expect.not.stringContaining('Unblocked'),
+      })
+      expect([connectionLimit, broker.getPayloads('orders')]).toEqual([9, payloads])
     })
   })
 
@@ -410,7 +414,8 @@ describe('with an interrupted run', () => {
 
   it('apply does not touch the run if --only leaves its objects out', async () => {
     interrupt()
-    await run('apply', '--only', 'policies', writeDefinitionsFile('queues: [{name: orders}]'))
+    const file = writeDefinitionsFile('queues: [{name: orders}]')
+    expect(await run('apply', '--only', 'policies', file)).toMatchObject({exitCode: 0})
     expect(broker.writes).toEqual([])
   })
 
@@ -579,7 +584,9 @@ describe('with an interrupted run', () => {
     it('an unknown format is not taken for a missing journal', async () => {
       interrupt(quorum)
       forge({format: 2})
-      expect((await run('apply', '--abort', '-p', '/')).stderr).not.toContain(temporary)
+      const {stderr} = await run('apply', '--abort', '-p', '/')
+      expect(stderr).toContain('has an unknown format')
+      expect(stderr).not.toContain(temporary)
     })
 
     it('an unknown format is a finding of doctor', async () => {
