@@ -12,7 +12,7 @@ import {
 import {timeout, vhost} from '../cli/parser/flags.js'
 import * as definitions from '../client/api/definitions/export.js'
 import {jsonToTerm} from '../lib/erlang/term.js'
-import {type Json, parse} from '../lib/json.js'
+import {parse} from '../lib/json.js'
 
 export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitions> {
   static override summary = 'Export users, virtual hosts, queues and all other definitions to a file'
@@ -70,7 +70,7 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
     const {file_path: path} = this.args
     const exported = await definitions.exportAll(this.client, this.explicitVhost)
     const text = await definitions.serializeExport(this.client, exported)
-    if (path === '-' && this.printer.isPlain) await this.printer.printValue(jsonToTerm((await parse(text)) as Json))
+    if (path === '-' && this.printer.isPlain) await this.printer.printValue(jsonToTerm(parse(text)))
     else if (path === '-') this.io.print((await this.printer.format(text)).trimEnd())
     else await writeDefinitionsText(this.context, path, text)
   }

@@ -28,7 +28,7 @@ describe('set_parameter', () => {
   it('reports the position of a JSON syntax error without printing secrets', async () => {
     const {exitCode, stderr} = await run('-q', 'set_parameter', 'shovel', 'n', '{"src-uri":"amqp://u:s3cret@h}')
     expect(exitCode).toBe(69)
-    expect(stderr).toContain('1:31: invalid JSON.')
+    expect(stderr).toContain(`1:31: end of string '"' expected but reached end of input.`)
   })
 
   for (const value of ['', '{bad', '{} {', 'abc', '['.repeat(20_000) + ']'.repeat(20_000)]) {

@@ -181,7 +181,7 @@ describe('validate', () => {
     expect(await run('validate', file)).toEqual({
       exitCode: 65,
       stdout: '',
-      stderr: `Error: ${file}:3:31: invalid JSON.\n`,
+      stderr: `Error: ${file}:3:31: object value expected after ':'.\n`,
     })
   })
 

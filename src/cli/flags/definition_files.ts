@@ -3,7 +3,8 @@ import {dirname} from 'node:path'
 
 import * as Flags from '@oclif/core/flags'
 import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
-import {describeSyntaxError, type JsonObject, parseUserJson} from '../../lib/json.js'
+import type {JsonObject} from '../../lib/json.js'
+import {parseUserJson} from '../../lib/user_json.js'
 import type {Context} from '../../output/context.js'
 import {replaceFile} from '../../output/files.js'
 import {inputLimits, readStdinText, readTextFile} from '../../output/input.js'
@@ -64,8 +65,8 @@ export async function readDefinitionsText(io: Io, path: string | undefined): Pro
 
 /** Parses JSON definitions. @throws ToolError (65) that does not quote the text, which may contain secrets */
 export async function parseDefinitions(text: string): Promise<JsonObject> {
-  const value = await parseUserJson(text).catch(async () => {
-    throw createDataError(`Failed to deserialise input (format: JSON) (error: ${await describeSyntaxError(text)})`)
+  const value = await parseUserJson(text).catch(({message}: Error) => {
+    throw createDataError(`Failed to deserialise input (format: JSON) (error: ${message})`)
   })
   if (value && Object.getPrototypeOf(value) === Object.prototype) return value as JsonObject
   throw createDataError('Failed to deserialise input (format: JSON) (error: it is not a JSON object)')

@@ -1,6 +1,7 @@
 import {UsageError} from '../../lib/errors.js'
 import {Float} from '../../lib/float.js'
-import {isObject, type Json, parseUserJson} from '../../lib/json.js'
+import {isObject, type Json} from '../../lib/json.js'
+import {parseUserJson} from '../../lib/user_json.js'
 import type {HeaderFilter} from '../../operations/messages/move/header_filter.js'
 import {repeatable} from '../parser/flags.js'
 import {parsePairs} from './pairs.js'
@@ -28,7 +29,7 @@ export async function parseHeaderFilter(assignments: readonly string[] = []): Pr
     if (name === 'x-match') throw new UsageError('--header cannot select by x-match, which RabbitMQ reserves')
     if (Buffer.byteLength(name) > 255) throw new UsageError('the name in --header must not be longer than 255 bytes')
     const text = assignment.slice(name.length + 1)
-    const value = (await parseUserJson(text).catch(() => text)) as Json
+    const value = await parseUserJson(text).catch(() => text)
     const values = new Set(filter.get(name)).add(text)
     if (value !== null && !isObject(value) && !Array.isArray(value)) values.add(value)
     if (Number.isInteger(value)) values.add(new Float(Number(value)))

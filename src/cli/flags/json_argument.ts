@@ -5,7 +5,8 @@ import type {HttpClient} from '../../client/http/client.js'
 import {prettyPrintAfter} from '../../lib/erlang/print.js'
 import {atom, Tuple} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
-import {describeSyntaxError, type Json, type JsonObject, parseUserJson} from '../../lib/json.js'
+import type {Json, JsonObject} from '../../lib/json.js'
+import {parseUserJson} from '../../lib/user_json.js'
 import type {Io} from '../../output/io.js'
 import {JsonSource} from '../parser/json_source.js'
 
@@ -20,11 +21,10 @@ export const jsonArg = (description: string) =>
 const createDecodingError = () => rejectionError('JSON decoding error. Reason: badarg')
 
 /** @throws ToolError (69), in compatibility mode that of rabbitmqctl 3.10.8, which does not quote the value */
-export async function parseJsonArgument(io: Io, {text}: JsonSource): Promise<Json> {
-  return (await parseUserJson(text).catch(async () => {
-    throw io.options.isCompatibilityMode ? createDecodingError() : await createDetailedError(text)
-  })) as Json
-}
+export const parseJsonArgument = (io: Io, {text}: JsonSource): Promise<Json> =>
+  parseUserJson(text).catch(({message}: Error) => {
+    throw io.options.isCompatibilityMode ? createDecodingError() : createDetailedError(text, message)
+  })
 
 /**
  * Parses an argument that must be a JSON object. Do not use it for secrets: in compatibility mode, the error for
@@ -47,14 +47,12 @@ export async function parseObjectArgument(
   throw rejectionError(`${subject} must be a JSON object`)
 }
 
-async function createDetailedError(text: string): Promise<ToolError> {
+function createDetailedError(text: string, reason: string): ToolError {
   const hasLostQuotes = !text.includes('"') && /^\s*[[{]/.test(text)
   const advice = hasLostQuotes
     ? 'It has no double quotes, which the shell may have removed. Quote the whole argument, or put the JSON in a file and pass "@FILE" instead.'
     : 'To avoid shell quoting, put the JSON in a file, and pass "@FILE" instead.'
-  return new ToolError(`the value is not valid JSON: ${await describeSyntaxError(text)}.`, 'unavailable', {
-    notes: [advice],
-  })
+  return new ToolError(`the value is not valid JSON: ${reason}.`, 'unavailable', {notes: [advice]})
 }
 
 function createQuotingError(text: string): ToolError {

@@ -1,6 +1,6 @@
 import {ToolError, UsageError} from '../../lib/errors.js'
-import {describeSyntaxError, parseUserJson} from '../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../lib/redact.js'
+import {parseUserJson} from '../../lib/user_json.js'
 import {inputLimits, readStdinText, readTextFile} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
 
@@ -35,8 +35,8 @@ async function readValidJson(io: Io, path: string): Promise<string> {
     throw createError(code === 'ENOENT' ? 'does not exist' : `cannot be read (${code})`)
   })
   if (text.trim() === '') throw createError('is empty')
-  await parseUserJson(text).catch(async () => {
-    throw createError(`is not valid JSON: ${await describeSyntaxError(text)}`)
+  await parseUserJson(text).catch(({message}: Error) => {
+    throw createError(`is not valid JSON: ${message}`)
   })
   return text
 }

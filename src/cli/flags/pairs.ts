@@ -1,7 +1,8 @@
 import * as Flags from '@oclif/core/flags'
 import {UsageError} from '../../lib/errors.js'
 import {Float} from '../../lib/float.js'
-import {isObject, type Json, parseUserJson, stringify} from '../../lib/json.js'
+import {isObject, type Json, stringify} from '../../lib/json.js'
+import {parseUserJson} from '../../lib/user_json.js'
 import {repeatable} from '../parser/flags.js'
 
 export const pairsFlag = (summary: string) => repeatable({helpValue: '<name=value>', summary})
@@ -44,7 +45,7 @@ export async function parsePairs(
 }
 
 async function parseValue(text: string): Promise<Json> {
-  const value = (await parseUserJson(text).catch(() => text)) as Json
+  const value = await parseUserJson(text).catch(() => text)
   const isNumber = typeof value === 'number' || typeof value === 'bigint' || value instanceof Float
   return isNumber && (overflows(value) || (await stringify(value)) !== text) ? text : value
 }

@@ -11,7 +11,7 @@ import {
 } from '../../client/api/messages/index.js'
 import {findBinaryHeader, listUnpublishableHeaders, omitUnpublishable} from '../../client/api/messages/losses.js'
 import {ToolError} from '../../lib/errors.js'
-import {isObject, type JsonObject, omitFields, parseUserJson} from '../../lib/json.js'
+import {isObject, type JsonObject, omitFields, tryParse} from '../../lib/json.js'
 import {pluralize} from '../../lib/text.js'
 import {inputLimits, NotText, openInput, readBytes, readPayloadLines, readTextLines} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
@@ -140,9 +140,9 @@ async function* readRecords(io: Io, file: string, flags: PublishFlags): AsyncGen
 }
 
 /** Parses a message as `get_messages` prints it. @throws ToolError (65) with the line number */
-async function parseSavedMessage(text: string, line: number): Promise<ReceivedMessage> {
+function parseSavedMessage(text: string, line: number): ReceivedMessage {
   const createError = (reason: string) => createLineError(line, reason)
-  const value = await parseUserJson(text).catch(() => undefined)
+  const value = tryParse(text)
   if (Array.isArray(value) && value.some(isObject))
     throw createError("is a JSON array: put each message on its own line, for example with jq -c '.[]'")
   if (!isObject(value) || typeof value.payload !== 'string')
@@ -162,7 +162,7 @@ async function parseSavedMessage(text: string, line: number): Promise<ReceivedMe
 }
 
 async function parseRecord(text: string, line: number, flags: PublishFlags): Promise<InputMessage> {
-  const message = await parseSavedMessage(text, line)
+  const message = parseSavedMessage(text, line)
   const {headers, ...saved} = (isObject(message.properties) ? message.properties : {}) as MessageProperties
   const properties = flags.transient ? omitFields(saved, ['delivery_mode']) : saved
   const originalHeaders = omitDeliveryCounts(headers)

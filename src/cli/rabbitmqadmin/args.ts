@@ -1,7 +1,8 @@
 import {assertNoNewline} from '../../client/api/session/index.js'
 import {path} from '../../client/http/path.js'
-import {isObject, type Json, parseUserJson} from '../../lib/json.js'
+import {isObject, type Json} from '../../lib/json.js'
 import {redactSecrets} from '../../lib/redact.js'
+import {parseUserJson} from '../../lib/user_json.js'
 import {AdminUsageError} from './errors.js'
 import type {CommandSyntax} from './resources.js'
 import type {CommandSettings} from './session.js'
@@ -47,7 +48,7 @@ const redactArg = (arg: string, previous = '') => redactSecrets(arg, previous.re
 
 async function parseJson(text: string): Promise<Json> {
   try {
-    return (await parseUserJson(text)) as Json
+    return await parseUserJson(text)
   } catch {
     throw new InvalidJsonError(redactSecrets(text))
   }

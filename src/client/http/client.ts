@@ -293,7 +293,7 @@ export class HttpClient {
   ): Promise<void> {
     const request = {method, path: `/api${path}`, body: json, onRawBody}
     if (method === 'GET') return void (await this.#sender.sendUncached(request))
-    const change = {method, path: path.replace(/\?.*/, ''), body: json && (await parse(json))}
+    const change = {method, path: path.replace(/\?.*/, ''), body: json && parse(json)}
     await this.#sendChecked(request, change, 'unknown')
   }
 

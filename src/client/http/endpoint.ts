@@ -9,10 +9,10 @@ import {findErrorCode, proxyAuthError, translateConnectionError} from './connect
 import {Deadline, type ResponseTimeout, subtractElapsed, type TimeBudget} from './deadline.js'
 import type {RetryDelays} from './delays.js'
 import {findProbes, runProbe} from './encoded_slashes.js'
+import {limitHeapGrowth} from './heap_growth.js'
 import {type ClientHooks, type ConnectionLimits, isLoopback, type Target} from './options.js'
 import {RateLimitQueue} from './rate_limit.js'
 import {formatRequest, type HttpResponse, isFailedLogin, isGatewayError, type RequestAttempt} from './response.js'
-import {limitHeapGrowth} from './response_size.js'
 import {type RequestCallbacks, roundTrip} from './round_trip.js'
 import {createPool} from './transport.js'
 

@@ -1,8 +1,7 @@
-import {TooLarge, UnexpectedResponse} from '../../lib/errors.js'
-import {type Json, parse, smallJsonLength} from '../../lib/json.js'
+import {UnexpectedResponse} from '../../lib/errors.js'
+import {type Json, parse} from '../../lib/json.js'
 import {assumeNulls} from '../table_values.js'
 import {type HttpResponse, type RequestLine, toResponseError} from './response.js'
-import {isTooExpensiveToParse} from './response_size.js'
 
 export interface ParsedBody {
   value: unknown
@@ -17,20 +16,13 @@ export const describeSource = ({method, path}: RequestLine, {label}: HttpRespons
 /**
  * Parses the JSON in the response to a GET.
  *
- * @throws TooLarge (69) if parsing would take too much memory
  * @throws UnexpectedResponse (69) if the JSON is invalid, or ToolError (69) if the content type is not JSON either
  */
-export async function parseResponse(
-  request: RequestLine,
-  response: HttpResponse,
-  warn: (warning: string) => void,
-): Promise<Json> {
+export function parseResponse(request: RequestLine, response: HttpResponse, warn: (warning: string) => void): Json {
   const {text} = response
   const source = describeSource(request, response)
-  if (text.length > smallJsonLength && isTooExpensiveToParse(text))
-    throw new TooLarge({summary: `${source} with more data than rmqctl can read`})
   try {
-    const body = (await parse(text)) as Json
+    const body = parse(text)
     return text.includes('"undefined"') ? assumeNulls(body, warn) : body
   } catch (error) {
     // Excessively nested JSON causes a RangeError.

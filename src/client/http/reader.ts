@@ -63,7 +63,7 @@ export class Reader {
     const response = await (listingPattern.test(path) ? this.#sendListing(request) : this.#sender.send(request))
     if (mayBecomeStale && (await this.#joinParallelWait(statisticsWait))) return this.getJson(path, query)
 
-    const value = await parseResponse(request, response, (warning) => this.#client.warn(warning))
+    const value = parseResponse(request, response, (warning) => this.#client.warn(warning))
     this.#failover.checkDeadline()
     const source = describeSource(request, response)
     // The broker looks an object up twice. If permissions or a policy are deleted in between, it responds with 200 and the

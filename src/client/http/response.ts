@@ -1,6 +1,6 @@
 import {mapValues} from '../../lib/collections.js'
 import {type Denial, type Explanation, HttpError, StatisticsDisabled, ToolError} from '../../lib/errors.js'
-import {isTooDeep, smallJsonLength} from '../../lib/json.js'
+import {isObject, tryParse} from '../../lib/json.js'
 import {toClause} from '../../lib/text.js'
 import type {CredentialsDescription} from './auth.js'
 import {decodeReason, formatReason, parseCause} from './reason_text.js'
@@ -183,13 +183,8 @@ function readErrorBody(response: HttpResponse): Record<string, unknown> | undefi
 
 function parseObject({text}: HttpResponse): Record<string, unknown> | undefined {
   // RabbitMQ's error bodies are short and flat.
-  if (text.length > smallJsonLength || isTooDeep(text)) return undefined
-  try {
-    const value: unknown = JSON.parse(text)
-    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined
-  } catch {
-    return undefined
-  }
+  const value = text.length > 1_000_000 ? undefined : tryParse(text)
+  return isObject(value) ? value : undefined
 }
 
 function describeError(request: RequestLine, response: HttpResponse, reason: string): Explanation {

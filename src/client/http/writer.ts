@@ -81,6 +81,6 @@ export class Writer {
   async #sendAndParse(request: HttpRequest): Promise<ParsedBody> {
     const response = await this.#sender.send(request)
     const source = describeSource(request, response)
-    return {value: response.text === '' ? undefined : await parse(response.text), source}
+    return {value: response.text === '' ? undefined : parse(response.text), source}
   }
 }

@@ -2,15 +2,8 @@ import * as fc from 'fast-check'
 import {describe, expect, it} from 'vitest'
 
 import {Float} from '../../../src/lib/float.js'
-import {
-  isSameJson,
-  isTooDeep,
-  type Json,
-  parse,
-  parseUserJson,
-  smallJsonLength,
-  stringify,
-} from '../../../src/lib/json.js'
+import {isSameJson, parse, stringify, tryParse} from '../../../src/lib/json.js'
+import {parseUserJson} from '../../../src/lib/user_json.js'
 
 describe('json', () => {
   const cases: Array<[string, unknown]> = [
@@ -32,11 +25,17 @@ describe('json', () => {
     ['{"hash": "k3e5 :1.0"}', {hash: 'k3e5 :1.0'}],
   ]
   for (const [text, value] of cases) {
-    it(`reads ${text}`, async () => expect(await parse(text)).toStrictEqual(value))
+    it(`reads ${text}`, async () => {
+      expect(parse(text)).toStrictEqual(value)
+      expect(await parseUserJson(text)).toStrictEqual(value)
+    })
   }
 
   for (const text of ['', '{', '[1.0', '{"a": 1.0e}', 'nope']) {
-    it(`refuses ${JSON.stringify(text)}`, () => expect(parse(text)).rejects.toThrow(SyntaxError))
+    it(`refuses ${JSON.stringify(text)}`, async () => {
+      expect(() => parse(text)).toThrow(SyntaxError)
+      await expect(parseUserJson(text)).rejects.toThrow(SyntaxError)
+    })
   }
 
   it('refuses JSON that is nested too deeply', async () => {
@@ -44,8 +43,24 @@ describe('json', () => {
     expect(await parseUserJson(lists(1000))).toHaveLength(1)
     await expect(parseUserJson(lists(1001))).rejects.toThrow(SyntaxError)
     await expect(parseUserJson('{"a":'.repeat(100_000))).rejects.toThrow(SyntaxError)
-    expect(isTooDeep(JSON.stringify([`"\\"${lists(2000)}`, '\\', '['.repeat(2000)]))).toBe(false)
-    expect(isTooDeep(`["]","\\"",${lists(1000)}]`)).toBe(true)
+    expect(await parseUserJson(JSON.stringify([`"\\"${lists(2000)}`, '\\', '['.repeat(2000)]))).toHaveLength(3)
+    expect([tryParse(lists(1000)), tryParse(lists(1001))]).toEqual([expect.any(Array), undefined])
+  })
+
+  it.each([
+    ['{"password": "s3cret" "tags": []}', "1:23: comma ',' expected after value"],
+    ['{"password": s3cret}', "1:14: object value expected after ':'"],
+    ['{"password": "s3cret\\q"}', '1:21: invalid escape character'],
+    ['{"password": "s3cret\\uz1 at position 7"}', '1:21: invalid unicode character'],
+    ['{"password": "s3cret\n"}', '1:21: invalid character'],
+    ['{"password": 1234.s3cret}', '1:19: invalid number'],
+    ['{"password": "s3cret', `1:21: end of string '"' expected but reached end of input`],
+    ['{"a": 1,\n}', '1:8: unexpected comma'],
+    ['{"a": \'s3cret\'}', '1:7: JSON needs double quotes'],
+    ['{} s3cret', '1:4: expected end of input'],
+    ['', '1:1: JSON value expected but reached end of input'],
+  ])('gives the reason for refusing %j, without quoting it', async (text, message) => {
+    await expect(parseUserJson(text)).rejects.toHaveProperty('message', message)
   })
 
   it.each([
@@ -54,34 +69,35 @@ describe('json', () => {
     ['{"a": 1}', '{"a": 1, "b": null}', false],
     ['{"a": {}}', '{"a": []}', false],
     ['{"__proto__": {}}', '{"a": {}}', false],
-  ])('compares %s with %s', async (first, second, isSame) => {
-    const [a, b] = [(await parse(first)) as Json, (await parse(second)) as Json]
+  ])('compares %s with %s', (first, second, isSame) => {
+    const [a, b] = [parse(first), parse(second)]
     expect([isSameJson(a, b), isSameJson(b, a)]).toEqual([isSame, isSame])
   })
 
   it('keeps the key __proto__', async () => {
-    const value = (await parse('{"__proto__": {"a": 1.0}}')) as object
-    expect(Object.keys(value)).toEqual(['__proto__'])
+    for (const read of [parse, parseUserJson])
+      expect(Object.entries((await read('{"__proto__": {"a": 1.0}}')) as object)).toEqual([
+        ['__proto__', {a: new Float(1)}],
+      ])
   })
 
   for (const text of ['{"a":[1.0,9007199254740993,-0.0,"x",null]}', '1.0', '{"a":1,"b":1.5}', '1e+21']) {
-    it(`writes ${text} as it was read`, async () => expect(await stringify(await parse(text))).toBe(text))
+    it(`writes ${text} as it was read`, async () => expect(await stringify(parse(text))).toBe(text))
   }
 })
 
-describe('a large text', () => {
+describe('the text of a program', () => {
   const numbers = ['0.0', '-1.0', '1.00', '1.05', '1e3', '1.5E-2', '12', '9007199254740993', '-12345678901234567.5']
   const inString = fc
     .array(fc.constantFrom('"', '\\', ':', ',', ' ', ...numbers))
     .map((parts) => JSON.stringify(parts.join('')))
   const values = fc.array(fc.oneof(fc.constantFrom(...numbers), inString))
 
-  it('has the same values as a small one', async () => {
-    const padding = ' '.repeat(smallJsonLength)
+  it('has the same values as that of a user', async () => {
     const isParsedAlike = async (items: string[]) => {
       const text = `{"rate":0.0,"items":[${items.join(', ')}]}`
-      expect(await parse(text + padding)).toStrictEqual(await parse(text))
+      expect(parse(text)).toStrictEqual(await parseUserJson(text))
     }
-    await fc.assert(fc.property(values, isParsedAlike), {seed: 1, numRuns: 50})
+    await fc.assert(fc.property(values, isParsedAlike), {seed: 1, numRuns: 500})
   })
 })

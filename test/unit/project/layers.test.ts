@@ -235,7 +235,7 @@ describe('src', () => {
       'config/tunnels/socks.ts', // the socks package
       'model/byte_pattern.ts', // V8
       'client/http/connection_errors.ts', // OpenSSL and undici
-      'lib/json.ts', // V8
+      'lib/user_json.ts', // lossless-json
       'config/toml.ts', // smol-toml
       'operations/definitions/load/yaml.ts', // the yaml package
     ]

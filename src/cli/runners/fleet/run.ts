@@ -5,7 +5,7 @@ import {findSetting} from '../../../config/layers.js'
 import {readProfiles} from '../../../config/profiles.js'
 import {readLayers} from '../../../config/sources.js'
 import {ConfigError, exitCodes, NothingChanged, ToolError, toExitName, UsageError} from '../../../lib/errors.js'
-import {type Json, parse, stringify} from '../../../lib/json.js'
+import {type Json, stringify, tryParse} from '../../../lib/json.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
 import {pluralize} from '../../../lib/text.js'
 import {wildcardsToRegExp} from '../../../lib/wildcards.js'
@@ -187,7 +187,8 @@ async function toObject({profile, exitCode = 0, capture}: ClusterRun) {
 async function toResult(output: Buffer): Promise<Json> {
   if (!isUtf8(output)) return [...output]
   const text = output.toString().trim()
-  return text === '' ? null : ((await parse(text).catch(() => text)) as Json)
+  const value = text === '' ? null : tryParse(text)
+  return value === undefined ? text : value
 }
 
 /** The exit code is that of the clusters if all agree, 2 if some only reported differences, and otherwise 3. */

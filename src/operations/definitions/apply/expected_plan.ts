@@ -1,5 +1,6 @@
 import {NothingChanged, ToolError} from '../../../lib/errors.js'
-import {isSameJson, type JsonObject, omitFields, parseUserJson, toCanonicalJson} from '../../../lib/json.js'
+import {isSameJson, type JsonObject, omitFields, toCanonicalJson} from '../../../lib/json.js'
+import {parseUserJson} from '../../../lib/user_json.js'
 import {toRiskKey} from '../../../model/risks/risk.js'
 import type {Comparison} from '../plan/comparison.js'
 import {toPlanJson} from '../report/report.js'

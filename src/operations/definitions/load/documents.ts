@@ -1,8 +1,8 @@
 import {readdir, realpath, stat} from 'node:fs/promises'
 import {basename, dirname, join} from 'node:path'
 import {ToolError} from '../../../lib/errors.js'
-import type {JsonObject} from '../../../lib/json.js'
-import * as json from '../../../lib/json.js'
+import {isObject, type JsonObject} from '../../../lib/json.js'
+import {type InvalidJson, parseUserJson} from '../../../lib/user_json.js'
 import {wildcardsToRegExp} from '../../../lib/wildcards.js'
 import {assertSize, inputLimits, readStdinText, readTextFile} from '../../../output/input.js'
 import type {Io} from '../../../output/io.js'
@@ -101,13 +101,9 @@ async function readFileDocuments(io: Io, path: string, notes: string[]): Promise
 }
 
 async function readJson(file: string, text: string): Promise<DefinitionsDocument> {
-  if (json.isTooDeep(text)) throw fileError(file, 'the JSON is nested too deeply.')
-  const value = await json.parse(text).catch(async () => {
-    const {position, reason} = await json.findSyntaxError(text)
+  const value = await parseUserJson(text, {refusesDuplicates: true}).catch(({reason, position}: InvalidJson) => {
     throw fileError(file, `${reason}.`, position)
   })
-  const duplicate = await json.findDuplicateKey(text, value)
-  if (duplicate) throw fileError(file, `the key ${JSON.stringify(duplicate.key)} is duplicated.`, duplicate.position)
   return {file, value: requireObject(file, value), lineOf: createJsonLineFinder(text)}
 }
 
@@ -132,6 +128,6 @@ async function readYaml(file: string, text: string): Promise<DefinitionsDocument
 }
 
 function requireObject(file: string, value: unknown): JsonObject {
-  if (json.isObject(value)) return value
+  if (isObject(value)) return value
   throw fileError(file, 'the file has no definitions: expected a top-level field such as "queues".')
 }

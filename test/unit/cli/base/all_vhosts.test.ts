@@ -27,8 +27,8 @@ function mockEachVhost() {
   for (const [vhost, items] of Object.entries(exchanges)) get(`/exchanges/${vhost}`).reply(200, items)
 }
 
-/** Has more distinct field names than rmqctl parses. */
-const unreadable = Array.from({length: 200_000}, (_, index) => ({[`k${index}`]: 1}))
+/** What undici reports beyond `maxResponseSize`. */
+const tooLarge = Object.assign(new Error('Response content exceeded max size'), {code: 'UND_ERR_RES_EXCEEDED_MAX_SIZE'})
 
 describe('--all-vhosts', () => {
   it.each(['table', 'csv', 'json', 'json_stream'])('prints the same %s if it is read by virtual host', async (name) => {
@@ -45,7 +45,7 @@ describe('--all-vhosts', () => {
 
   it('reads by virtual host if the cluster-wide response is too large', async () => {
     mockCluster(1)
-    get('/exchanges').reply(200, unreadable)
+    get('/exchanges').replyWithError(tooLarge)
     mockEachVhost()
     expect(await run('list_exchanges', '--all-vhosts', '-s', '--limit', '1')).toMatchObject({stdout: 'a\te0\tdirect\n'})
   })
@@ -60,7 +60,7 @@ it.each([
   [['list_exchanges', '-p', 'a', '--limit', '1'], '/exchanges/a', ': request fewer columns.'],
   [['list_policies', '-p', 'a', '--limit', '1'], '/policies/a', '.'],
 ])('%j gives only the advice that it can follow if a response is too large', async (argv, path, advice) => {
-  get(path).reply(200, unreadable)
+  get(path).replyWithError(tooLarge)
   const {exitCode, stderr} = await run(...argv)
-  expect([exitCode, stderr.split('more data than rmqctl can read')[1]]).toEqual([69, `${advice}\n`])
+  expect([exitCode, stderr.split(/more than 100 MB in response to GET [^:\s]*[^:.\s]/)[1]]).toEqual([69, `${advice}\n`])
 })

@@ -23,31 +23,16 @@ async function openWithResponse(body: Buffer, status = 200) {
   return open(`http://127.0.0.1:${port}`)
 }
 
-const newNames = Array.from({length: 60_000}, (_, number) => `{"member ${number}":0},`).join('')
-
-describe('a response that would take a minute and gigabytes to read', () => {
-  const bodies: [string, () => Buffer][] = [
-    ['empty objects', () => between('[', long('{},'), '{}]')],
-    ['empty lists', () => between('[', long('[],'), '[]]')],
-    ['lists in lists', () => Buffer.concat([long('['), long(']')])],
-    ['numbers', () => between('[', long('0,'), '0]')],
-    ['objects further in', () => between('{"items":[', long('{},'), '{}]}')],
-    ['unique names', () => between('[', long(newNames), '{}]')],
-  ]
-  for (const [name, body] of bodies) {
-    it(`is refused: ${name}`, async () => {
-      const start = process.cpuUsage()
-      const error = await expectToolError((await openWithResponse(body())).list('/queues'))
-      const {user, system} = process.cpuUsage(start)
-      expect(error).toMatchObject({
-        exit: 'unavailable',
-        message: expect.stringMatching(/with more data than rmqctl can read\.$/),
-      })
-      expect((user + system) / 1e6).toBeLessThan(5)
+describe('a response that would take gigabytes to read', () => {
+  it('is refused if it is decompressed to over 100 MB', async () => {
+    const body = between('[', Buffer.concat(Array(4).fill(long('{},'))), '{}]')
+    expect(await expectToolError((await openWithResponse(body)).list('/queues'))).toMatchObject({
+      exit: 'unavailable',
+      message: expect.stringContaining('100 MB'),
     })
-  }
+  })
 
-  it('is not checked if it is an error', async () => {
+  it('is not parsed if it is an error', async () => {
     const body = between('{"reason":[', long('{},'), '{}]}')
     expect(await expectToolError((await openWithResponse(body, 400)).get('/x'))).toMatchObject({
       status: 400,
