@@ -25,9 +25,7 @@ export async function roundTrip(
   deadline: Deadline,
 ): Promise<RawResponse> {
   const response = await new Promise<RawResponse>((resolve, reject) => {
-    // Chunks are copied as they arrive. If they were kept, a large response would fragment the memory for good.
-    let buffer = Buffer.alloc(0)
-    let length = 0
+    const chunks: Buffer[] = []
     let head = {} as Omit<RawResponse, 'bytes'>
     const timeoutError = new Error('The request timed out.')
     // Until a connection is established, there is no request to abort.
@@ -47,12 +45,9 @@ export async function roundTrip(
         head = {status, header, isDirect}
         onHeaders()
       },
-      onResponseData: (_, chunk) => {
-        if (length + chunk.length > buffer.length)
-          buffer = Buffer.alloc(2 * (length + chunk.length)).fill(buffer, 0, length)
-        length += chunk.copy(buffer, length)
-      },
-      onResponseEnd: () => resolve({...head, bytes: buffer.subarray(0, length)}),
+      onResponseData: (_, chunk) => void chunks.push(chunk),
+      // undici keeps this handler for a while, which must not keep the chunks.
+      onResponseEnd: () => resolve({...head, bytes: Buffer.concat(chunks.splice(0))}),
       onResponseError: (_, error) => reject(error),
     })
   })
