@@ -42,6 +42,7 @@ export function parseYaml(text: string, createError: ErrorFactory): YamlDocument
     const problem = errors[0] ?? warnings.find(({code}) => code === 'TAG_RESOLVE_FAILED')
     if (problem) fail(describeProblem(problem), problem.pos[0])
     if (contents === null || (yaml.isScalar(contents) && contents.source === '')) return []
+    rejectNoBreakSpace(contents, fail)
     remainingSize -= resolveAliases(contents, fail).size
     if (remainingSize < 0) fail('an alias (*name) in the YAML expands too far')
     const lineOf = async (path: DocumentPath) => {
@@ -98,9 +99,6 @@ function resolveAliases(node: unknown, fail: Fail, anchors = new Map<string, Exp
       anchors.get(node.source) ??
       fail(`an alias (*name) has no anchor before it in its document. ${quotingCure}`, node.range?.[0])
     )
-  // To YAML, this space from a web page is text: it would join the indentation to a key, or a key to its value.
-  if (yaml.isScalar(node) && node.type === 'PLAIN' && /^(-?\u00a0|[\w-]+:\u00a0)/.test(String(node.source)))
-    fail(`a no-break space (U+00A0) cannot separate YAML: use a space. ${quotingCure}`, node.range?.[0])
   // An alias inside its own anchor expands for ever.
   const expansion = {node, size: Number.POSITIVE_INFINITY}
   if (yaml.isNode(node) && node.anchor) anchors.set(node.anchor, expansion)
@@ -110,7 +108,10 @@ function resolveAliases(node: unknown, fail: Fail, anchors = new Map<string, Exp
     size += resolved.size
     return resolved.node
   }
-  if (yaml.isCollection(node)) node.items = node.items.map(resolveChild)
+  if (yaml.isCollection(node)) {
+    for (const item of node.items) rejectNoBreakSpace(item, fail)
+    node.items = node.items.map(resolveChild)
+  }
   if (yaml.isPair(node)) {
     node.key = toTextKey(resolveChild(node.key), fail)
     node.value = resolveChild(node.value)
@@ -119,6 +120,19 @@ function resolveAliases(node: unknown, fail: Fail, anchors = new Map<string, Exp
   expansion.size = size
   return expansion
 }
+
+/** To YAML, this space from a web page is text: it would join the indentation to a key, or a key to its value. */
+function rejectNoBreakSpace(node: unknown, fail: Fail): void {
+  if (yaml.isPair(node)) {
+    rejectNoBreakSpace(node.key, fail)
+    if (!isInlineValue(node)) rejectNoBreakSpace(node.value, fail)
+  } else if (yaml.isScalar(node) && node.type === 'PLAIN' && /^(-?\u00a0|[\w-]+:\u00a0)/.test(String(node.source)))
+    fail(`a no-break space (U+00A0) cannot separate YAML: use a space. ${quotingCure}`, node.range?.[0])
+}
+
+/** What follows `key: ` is meant as text, and dumps of format version 1 have it without quotes. */
+const isInlineValue = ({key, value}: yaml.Pair) =>
+  yaml.isNode(key) && yaml.isNode(value) && value.range?.[0] === Number(key.range?.[1]) + ': '.length
 
 /** A key of JSON is text, so one such as `1.0` or `010` stays as it is written. A merge key has a symbol as its value. */
 function toTextKey(key: unknown, fail: Fail): unknown {

@@ -147,6 +147,8 @@ describe('YAML', () => {
     ['policies:\n- pattern: "^a\\.b"', ':2:15: a backslash in double quotes'],
     ['queues:\n- name:\u00a0a', ':2:3: a no-break space (U+00A0) cannot separate YAML'],
     ['queues:\n- name: a\n\u00a0 durable: false', ':3:1: a no-break space'],
+    ['rmqctl:\n vhost:\u00a0a', ':2:2: a no-break space'],
+    ['queues:\u00a0[]', ':1:1: a no-break space'],
     ['{"queues": [] // none\n}', ':1:15: JSON has no comments'],
     ['queues: [{<<: 5}]', 'a merge (<<) needs an alias of a map'],
     ['x-a: &a {}\n---\nqueues: [*a]', ':3:10: an alias (*name) has no anchor before it in its document'],
@@ -156,6 +158,9 @@ describe('YAML', () => {
 
   it('reads a no-break space inside a name, and any in a dump', async () => {
     expect(parse('name: a\u00a0b')).toEqual([{name: 'a\u00a0b'}])
+    expect(parse('name: a:\u00a0b\nqueues: [{name: \u00a0c}]')).toEqual([
+      {name: 'a:\u00a0b', queues: [{name: '\u00a0c'}]},
+    ])
     const document = {queues: [{name: '\u00a0a'}, {name: 'b:\u00a0c'}]}
     expect(parse(await serializeDefinitions(document, false))).toEqual([document])
   })
