@@ -84,6 +84,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/rolling_restart/rolling_restart.slow': ['4.2.5'],
   'safety/rolling_restart/upgrade': ['3.13.7'],
   'safety/sequences/sequences.slow': ['3.13.7', '4.2.5'],
+  'safety/stored/leftovers': ['4.2.5'],
   'safety/topology/all_vhosts': ['3.13.7', '4.2.5', '4.3'],
   'safety/topology/exchanges': ['3.13.7', '4.2.5', '4.3'],
   'safety/topology/large_selections.slow': ['4.2.5'],
