@@ -196,7 +196,10 @@ export async function start(client: HttpClient, vhost: string, name: string, val
 const lacksVhostAccess = (error: unknown) =>
   HttpError.is(error, 401, 403, 404) || (HttpError.is(error, 400) && error.reason.includes('may not connect to vhost'))
 
-/** A long outage of one node can crash the other nodes' shovel supervisors, which are not restarted (seen on 4.2.5). */
+/**
+ * A long outage or network partition of one node can crash the shovel supervisor of any node, which is not restarted. After
+ * a restart of only that node, the others may still call its old supervisor (seen on 4.2.5).
+ */
 const crashedSupervisorAdvice =
   'a shovel supervisor has crashed: restart the nodes one at a time, or disable and enable the shovel plugins on each.'
 

@@ -204,6 +204,7 @@ class ShovelMonitor {
       this.#consumedAt = now
       this.#activeAt = now
     }
+    // A growing source is no proof of progress, because publishers also fill it while a shovel never starts.
     const mayBeOutpaced = !this.#isIdle(depth) && depth.messages > this.#lastDepth.messages
     if (mayBeOutpaced && now - this.#consumedAt < outpacedTimeoutMs) this.#activeAt = now
     this.#outage = undefined
