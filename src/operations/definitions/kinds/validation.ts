@@ -1,3 +1,4 @@
+// A validator that compiles its schema takes as long to load and compile as it saves on 20,000 objects.
 import {type OutputUnit, type Schema, type SchemaObject, Validator} from '@cfworker/json-schema'
 import {parseMaxAgeMs} from '../../../client/api/streams/arguments.js'
 import {mapValues} from '../../../lib/collections.js'

@@ -1,3 +1,4 @@
+// js-yaml is several times as fast, but rejects a closing bracket at the indentation of its key, and accepts some invalid lines.
 import * as yaml from 'yaml'
 import {type Json, parseNumber} from '../../../lib/json.js'
 import {type DocumentPath, mapScalars} from '../kinds/values.js'
