@@ -89,7 +89,7 @@ export async function countByQueue(client: HttpClient, vhost: string): Promise<M
 }
 
 /**
- * Raises a queue's own count of consumers, which lags by up to ten seconds, to the number that the API lists for it.
+ * Raises a queue's own count of consumers, which lags by up to `statisticsDelayMs`, to the number that the API lists for it.
  * That lags by five, but may be lower: it comes from another timer, and some users see only their own consumers.
  */
 export const withListedCount = (queue: Queue, listedCount: number | undefined): Queue =>
@@ -106,7 +106,7 @@ export async function fetchListedCounts(
 
 /**
  * Lists queues with the freshest message and consumer counts available, to decide which are empty or unused and may be
- * deleted: `GET /api/queues/{vhost}` and `GET /api/consumers/{vhost}`. Queue statistics lag by up to ten seconds, so they
+ * deleted: `GET /api/queues/{vhost}` and `GET /api/consumers/{vhost}`. Queue statistics lag, so they
  * are avoided where possible.
  *
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it

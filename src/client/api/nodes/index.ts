@@ -144,7 +144,7 @@ export const areAllInService = async (client: HttpClient): Promise<boolean> =>
  * `GET /api/nodes`. With Mnesia, these nodes are on the other side of a network partition. With Khepri, they are starting
  * or stopping. The list is empty if statistics are disabled, or if their collector has terminated.
  *
- * Unlike the field `partitions`, which appears and disappears up to ten seconds late, the result is current (seen on
+ * Unlike the field `partitions`, which lags by up to `statisticsDelayMs`, the result is current (seen on
  * 3.8.19, 3.10.8 and 3.13.7).
  */
 export async function listDetached(client: HttpClient): Promise<string[]> {
