@@ -24,7 +24,7 @@ it('docs/guides/definitions.md has settings for GitHub and GitLab whose steps sh
   const github = jobs.rabbitmq.steps.flatMap(({run}: {run?: string}) => run ?? [])
   const {before_script: first, plan, apply} = settings.find((each) => each.plan)
   await guide.run('mkdir definitions')
-  const file = guide.steps.find(({script}) => script.startsWith('cat > orders.yaml'))
+  const file = guide.steps.find(({script}) => script.includes('cat > orders.yaml'))
   await guide.run(`${file?.script}mv orders.yaml definitions`)
   await callApi(broker, 'DELETE', '/queues/orders/invoices')
   for (const step of github) expect({step, ...(await guide.run(step))}).toMatchObject({step, exitCode: 0})

@@ -80,9 +80,6 @@ class App {
 
 describe('migrate', {timeout: 600_000}, () => {
   it('works as documented', async () => {
-    await sendRequest(blue, 'PUT', '/vhosts/orders', {})
-    await sendRequest(blue, 'PUT', '/permissions/orders/guest', all)
-    await sendRequest(blue, 'PUT', '/queues/orders/invoices', {durable: true})
     const guide = new GuideRunner(green, pages['docs/guides/blue-green-migration.md'] ?? '')
     copyFileSync(configPath, join(guide.directory, '.config/rmqctl/config.toml'))
     for (const step of guide.steps) {
