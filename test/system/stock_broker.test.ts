@@ -75,24 +75,7 @@ async function expectSuccess(shell: GuideRunner, script: string): Promise<string
 
 describe('a stock broker in a container', () => {
   it('runs the examples of README.md', async () => {
-    const shell = await openShell('README.md')
-    const definitions = {
-      rmqctl: {vhost: 'orders'},
-      exchanges: [{name: 'failed', type: 'fanout'}],
-      queues: [{name: 'invoices'}, {name: 'parked'}],
-      bindings: [{source: 'failed', destination: 'parked'}],
-      policies: [
-        {name: 'retry', pattern: '^invoices$', definition: {'dead-letter-exchange': 'failed', 'max-length': 1000}},
-      ],
-    }
-    writeFileSync(join(shell.directory, 'orders.yaml'), JSON.stringify(definitions))
-    await expectSuccess(
-      shell,
-      `rmqctl add_vhost orders
-      rmqctl declare_queue -p orders invoices
-      seq 3 | rmqctl publish_message -p orders --routing-key invoices --each-line -`,
-    )
-    await shell.expectStepsToMatch()
+    await (await openShell('README.md')).expectStepsToMatch()
   })
 
   it('runs the examples of docs/getting-started.md', async () => {
@@ -151,7 +134,6 @@ describe("a script on a stock broker's host", () => {
 
   it('runs as the guide to replacing rabbitmqctl shows', async () => {
     const shell = await openShell('docs/guides/replace-rabbitmqctl.md')
-    await expectSuccess(shell, createOrders)
     await shell.expectStepsToMatch()
   })
 
