@@ -108,6 +108,14 @@ describe('get_messages', () => {
     expect(broker.getPayloads('orders')).toEqual(['m1', 'm2', 'm3'])
   })
 
+  it.each(['--formatter=json', '--json', '--formatter=table'])('refuses --raw with %s', async (format) => {
+    expect(await run('get_messages', 'orders', '--remove', '--raw', format)).toMatchObject({
+      exitCode: 64,
+      stderr: expect.stringContaining('--raw prints only the payloads'),
+    })
+    expect(broker.getPayloads('orders')).toEqual(['m1', 'm2', 'm3'])
+  })
+
   it('removes the messages that it has printed', async () => {
     const {exitCode, stdout} = await run(...backup, '--count', '2')
     expect({exitCode, printed: payloadsIn(stdout)}).toEqual({exitCode: 0, printed: ['m1', 'm2']})
