@@ -33,7 +33,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['consumers']
   static override limitation =
-    'a pid has only its node, and a consumer can take five seconds to appear if its user was already connected'
+    'a pid has only its node, and a new consumer appears late if its user was already connected'
   static override access = 'the management tag and access to the virtual host'
   static override args = columnArgs
   static override flags = {...vhost, ...timeout}

@@ -26,7 +26,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['queues']
   static override limitation =
-    'a pid has only its node; values from the statistics can be ten seconds old; the command waits until a new queue has statistics'
+    'a pid has only its node; values from the statistics lag; the command waits until a new queue has statistics'
   static override access = 'the management tag and access to the virtual host'
   static override args = columnArgs
   static override flags = {
