@@ -19,8 +19,13 @@ interface WrapOptions {
 /** Wraps one line of text, after a space or a comma if possible. */
 export function wrapText(text: string, width: number, {indent = 0, keepsWords = false}: WrapOptions = {}): string[] {
   if (keepsWords) return fillLines(text.split(/(?<! )(?= )/), width, indent)
-  const breakIfLong = (word: string) => (measureWidth(word.trim()) > width - indent ? splitGraphemes(word) : word)
-  return fillLines(text.split(/(?<! )(?= )|(?<=,)/).flatMap(breakIfLong), width, indent)
+  const parts = text.split(/(?<! )(?= )|(?<=,)/).flatMap((word) => {
+    if (measureWidth(word.trim()) <= width - indent) return word
+    // A word that is longer than a line starts a new one.
+    const head = truncateEnd(word, width - indent + word.search(/[^ ]/))
+    return [head, ...splitGraphemes(word.slice(head.length))]
+  })
+  return fillLines(parts, width, indent)
 }
 
 /** Puts as many parts on each line as fit. A part begins with the spaces before it, and is never broken. */

@@ -59,6 +59,11 @@ it('wrapped text loses nothing but whitespace', async () => {
   expect(wrapText('one two,three four', 9)).toEqual(['one two,', 'three', 'four'])
 })
 
+it('a word that is longer than a line starts a new one', () => {
+  expect(wrapText('a, messages, b', 8)).toEqual(['a,', 'messages', ', b'])
+  expect(wrapText('messages_ready b', 8)).toEqual(['messages', '_ready b'])
+})
+
 describe('measureWidth', () => {
   it.each([
     ['Thai letters with marks', 'ที่นี่', 2],
