@@ -25,6 +25,11 @@ describe('set_parameter', () => {
     expect(await run('-q', 'set_parameter', '-p', name, name, name, '1')).toMatchObject({exitCode: 0, stderr: ''})
   })
 
+  it('does not blame the shell for typographic quotes', async () => {
+    const {stderr} = await run('set_parameter', 'shovel', 'a', '{“a”: 1}')
+    expect(stderr).toMatch(/1:2: JSON needs straight quotes\.\nTo avoid shell quoting/)
+  })
+
   it('reports the position of a JSON syntax error without printing secrets', async () => {
     const {exitCode, stderr} = await run('-q', 'set_parameter', 'shovel', 'n', '{"src-uri":"amqp://u:s3cret@h}')
     expect(exitCode).toBe(69)

@@ -48,7 +48,7 @@ export async function parseObjectArgument(
 }
 
 function createDetailedError(text: string, reason: string): ToolError {
-  const hasLostQuotes = !text.includes('"') && /^\s*[[{]/.test(text)
+  const hasLostQuotes = !/["\u201c]/.test(text) && /^\s*[[{]/.test(text)
   const advice = hasLostQuotes
     ? 'It has no double quotes, which the shell may have removed. Quote the whole argument, or put the JSON in a file and pass "@FILE" instead.'
     : 'To avoid shell quoting, put the JSON in a file, and pass "@FILE" instead.'
