@@ -109,7 +109,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     const {remove, reject, formatter} = this.flags
     if (remove || reject) assertUnbuffered(this.io)
     if (this.flags.summary) this.printer.defaultFormatter = 'string'
-    if (this.flags.raw && formatter !== undefined)
+    if (this.flags.raw && formatter !== undefined && !this.invocation.isNestedInJson)
       throw new UsageError('--raw prints only the payloads: omit it, or --formatter and --json')
     const path = this.flags['output-file']
     if (path === '' || path === '-') throw new UsageError('--output-file requires a file name')

@@ -40,6 +40,8 @@ export interface Invocation {
   readonly options: Options
   /** Whether --json or -o has chosen the formatter, rather than rabbitmqctl's --formatter. Set by `parseCommandFlags`. */
   readonly hasFormatterAlias?: boolean
+  /** Whether the output becomes the `result` of one of several profiles, in a JSON array. */
+  readonly isNestedInJson?: boolean
 }
 
 export type CommandInvocation = Invocation & {readonly command: LoadedCommand}

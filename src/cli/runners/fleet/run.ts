@@ -128,12 +128,17 @@ export async function runFleet({invocation, context}: Scope): Promise<void> {
   // A variable must not send the credentials of one cluster to the others.
   const isolated = omitClusterVariables(context)
   const openStdin = shareStdin(io)
+  const format = lastValue(options, 'formatter')?.toLowerCase()
   const runs = profiles.map((profile) => {
-    const clusterInvocation = {...invocation, options: new Map([...options, ['profile', [profile]]])}
+    const clusterInvocation = {
+      ...invocation,
+      options: new Map([...options, ['profile', [profile]]]),
+      isNestedInJson: format === 'json',
+    }
     return new ClusterRun(profile, new Capture(isolated, {target: io.stdout, openStdin}), clusterInvocation)
   })
   const report = async () => {
-    await printAll(context, runs, lastValue(options, 'formatter')?.toLowerCase())
+    await printAll(context, runs, format)
     printErrors(io, runs)
     if (context.signal.aborted) io.alert(describeInterruption(runs))
   }
