@@ -46,6 +46,21 @@ describe('list_parameters', () => {
     expect(await run('diagnostics', ...argv)).toEqual({exitCode: 0, stdout: `${banner}\n\n`, stderr: ''})
   })
 
+  it('skips a parameter of another vhost that makes the response too large', async () => {
+    const tooLarge = Object.assign(new Error('too large'), {code: 'UND_ERR_RES_EXCEEDED_MAX_SIZE'})
+    get().replyWithError(tooLarge)
+    get()
+      .query({columns: 'vhost,component,name'})
+      .reply(200, [{vhost: 'other', component: 'shovel', name: 'large'}, limits])
+    management().get('/api/parameters/shovel/other/large').replyWithError(tooLarge)
+    management().get('/api/parameters/vhost-limits/orders/limits').reply(200, limits)
+    expect(await run('-s', ...argv)).toEqual({
+      exitCode: 0,
+      stdout: 'vhost-limits\tlimits\t{"max-queues":9}\n',
+      stderr: '',
+    })
+  })
+
   testUnknownVhost({
     argv,
     banner,

@@ -90,7 +90,7 @@ export async function countByQueue(client: HttpClient, vhost: string): Promise<M
 
 /**
  * Raises a queue's own count of consumers, which lags by up to `statisticsDelayMs`, to the number that the API lists for it.
- * That lags by five, but may be lower: it comes from another timer, and some users see only their own consumers.
+ * That lags less, but may be lower: it comes from another timer, and some users see only their own consumers.
  */
 export const withListedCount = (queue: Queue, listedCount: number | undefined): Queue =>
   listedCount && !isKnownToReach(countOf(queue, 'consumers'), listedCount) ? {...queue, consumers: listedCount} : queue

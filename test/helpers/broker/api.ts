@@ -14,7 +14,7 @@ export async function callApi({url, username, password}: Endpoint, method: strin
         authorization: `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`,
       },
       signal: AbortSignal.timeout(60_000),
-      ...(body === undefined ? {} : {body: JSON.stringify(body)}),
+      ...(body === undefined ? {} : {body: Buffer.isBuffer(body) ? body.toString() : JSON.stringify(body)}),
     })
   // The broker closes idle connections after five seconds, which a busy machine may notice too late. Retry once.
   const response = await sendRequest().catch(sendRequest)

@@ -20,6 +20,6 @@ export async function createVhost(broker: Broker, vhost: string, users = ['guest
     await sendRequest(broker, 'PUT', `/permissions/${segment}/${user}`, {configure: '.*', write: '.*', read: '.*'})
 }
 
-/** Returns an object that the broker stores, but that has more distinct fields than rmqctl reads in a response. */
-export const createUnreadableValue = () =>
-  Object.fromEntries(Array.from({length: 20_000}, (_, index) => [`field-${index}`, 'x'.repeat(40)]))
+/** Serialises a body in which `'unreadable'` stands for an object that is nested too deeply for rmqctl to parse. */
+export const withUnreadableValue = (body: object) =>
+  Buffer.from(JSON.stringify(body).replace('"unreadable"', `${'{"a":'.repeat(20_000)}1.0${'}'.repeat(20_000)}`))

@@ -2,7 +2,7 @@ import {beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 
 import {callApi} from '../../helpers/broker/api.js'
 import {blue, green, runMigrate, useClusters} from '../../helpers/live/migration_clusters.js'
-import {createUnreadableValue, createVhost, sendRequest} from '../../helpers/live/requests.js'
+import {createVhost, sendRequest, withUnreadableValue} from '../../helpers/live/requests.js'
 
 useClusters()
 
@@ -85,12 +85,11 @@ describe('a policymaker of one virtual host on the new cluster', {timeout: 600_0
     expect(await listShovelUsers()).toEqual([])
   })
 
-  it('cannot stop the migration of another one with parameters that are too large to read', async () => {
-    const large = createUnreadableValue()
-    await asTenant('PUT', '/global-parameters/large', {value: large})
+  it('cannot stop the migration of another one with unreadable parameters', async () => {
+    await asTenant('PUT', '/global-parameters/large', withUnreadableValue({value: 'unreadable'}))
     onTestFinished(() => asTenant('DELETE', '/global-parameters/large'))
     const value = {'src-uri': 'amqp://127.0.0.1:1', 'src-queue': 'x', 'dest-uri': 'amqp:///own', 'reconnect-delay': 0}
-    await asTenant('PUT', shovelPath('own'), {value: {...value, 'src-queue-args': large}})
+    await asTenant('PUT', shovelPath('own'), withUnreadableValue({value: {...value, 'src-queue-args': 'unreadable'}}))
     for (const step of [['start'], ['switch', '--all'], ['finish']]) await migrate(...step, '-p', 'other')
   })
 

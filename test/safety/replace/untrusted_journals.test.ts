@@ -14,7 +14,7 @@ import {
   runUntil,
 } from '../../helpers/live/interruptions.js'
 import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.js'
-import {createUnreadableValue, createVhost, sendRequest} from '../../helpers/live/requests.js'
+import {createVhost, sendRequest, withUnreadableValue} from '../../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
 import {isVersionAtLeast} from '../../helpers/live/version.js'
 
@@ -247,11 +247,11 @@ describe('a shovel', () => {
   })
 
   // 3.10.8 rejects unknown queue arguments in a shovel.
-  it.runIf(isVersionAtLeast('4.0'))('that is too large to read stops no command in another vhost', async () => {
+  it.runIf(isVersionAtLeast('4.0'))('that is unreadable stops no command in another vhost', async () => {
     await createOrders('neighbour')
     const path = '/parameters/shovel/team/large'
     const value = {'src-uri': toRemoteUri('far'), 'src-queue': 'x', 'dest-uri': 'amqp:///team', 'reconnect-delay': 0}
-    await sendRequest(tenant, 'PUT', path, {value: {...value, 'src-queue-args': createUnreadableValue()}})
+    await sendRequest(tenant, 'PUT', path, withUnreadableValue({value: {...value, 'src-queue-args': 'unreadable'}}))
     onTestFinished(() => sendRequest(tenant, 'DELETE', path))
     for (const command of ['convert_queues', 'list_parameters'])
       expect(await rmqctl(command, '-p', 'neighbour')).toMatchObject({exitCode: 0})
