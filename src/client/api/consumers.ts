@@ -46,7 +46,8 @@ const toKey = (queue: Consumer['queue'], vhost: string | undefined): string => `
 
 const consumerShape = {queue: 'object', channel_details: 'object'} as const
 
-function listWithStreams(client: HttpClient, vhost: string | undefined, fields: string[]): Promise<Consumer[]> {
+/** Like `list`, with the consumers of streams and deleted queues, and so with only `GET /api/consumers/{vhost}`. */
+export function listWithStreams(client: HttpClient, vhost: string | undefined, fields: string[]): Promise<Consumer[]> {
   const fetchConsumers = (path: string, ...queueFields: string[]) => {
     const columns = [...fields, ...queueFields.map((field) => `queue.${field}`)].join()
     return client.list<Consumer>(path, {columns}, consumerShape)

@@ -38,7 +38,7 @@ export interface ClientFacts {
  */
 export async function fetchClientFacts(client: HttpClient, state: VhostState): Promise<ClientFacts> {
   const {vhost, rules} = state.facts
-  if (supports(rules.version, 'globalPrefetchReport')) await awaitNewConsumers(client, vhost)
+  if (supports(rules.version, 'globalPrefetchReport')) await awaitNewConsumers(client, state)
   const [receivers, connections, liveChannels, declarationSettings] = await Promise.all([
     clients.listReceiversByQueue(client, vhost),
     clients.listConnections(client, vhost),
@@ -86,11 +86,12 @@ export async function fetchClientFacts(client: HttpClient, state: VhostState): P
  * Waits until the statistics have the global QoS of new consumers. A channel reports it up to five seconds after its
  * consumer is listed, together with its `consumer_count`.
  */
-async function awaitNewConsumers(client: HttpClient, vhost: string): Promise<void> {
-  const listConsumingChannels = async () =>
-    new Set(
-      (await consumers.list(client, vhost, ['queue.name', 'channel_details'])).map(({channel_details: {name}}) => name),
-    )
+async function awaitNewConsumers(client: HttpClient, {facts: {vhost}, queues}: VhostState): Promise<void> {
+  const queueNames = new Set(queues.filter(({type}) => type !== 'stream').map(({name}) => name))
+  const listConsumingChannels = async () => {
+    const listed = await consumers.listWithStreams(client, vhost, ['queue.name', 'channel_details'])
+    return new Set(listed.filter(({queue}) => queueNames.has(queue.name)).map(({channel_details: {name}}) => name))
+  }
   // Unless its user is blocked for another reason, a consumer that is not listed yet keeps its queue from being deleted.
   const mayBlock =
     (await listConsumingChannels()).size > 0 || (await findPublishers(client, {vhost, name: ''})).isActive
