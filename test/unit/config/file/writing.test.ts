@@ -85,10 +85,11 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
 
   it('is taken over by one writer at a time', async () => {
     const lines = ['1', '2', '3', '4', '5', '6']
+    const shutdown = new Shutdown()
     const takeOver = async () => {
       const file = fresh('x', '')
       leave(file, 60_000)
-      const append = (line: string) => rewriteFile(new Shutdown(), file, (text) => text + line, 40_000)
+      const append = (line: string) => rewriteFile(shutdown, file, (text) => text + line, 40_000)
       await Promise.all(lines.map((line) => append(line)))
       return [...readFileSync(file, 'utf8')].sort()
     }
