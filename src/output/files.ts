@@ -18,15 +18,23 @@ export async function replaceFile(shutdown: Shutdown, path: string, text: string
   const existing = await lstat(path).catch(() => undefined)
   const replacedFile = existing?.isFile() ? existing : undefined
   const isTrusted = replacedFile && (await isTrustedFile(replacedFile, directory))
-  await writeAtomically(shutdown, path, text, isTrusted ? replacedFile : undefined).catch((error) => {
+  await writeAtomically(shutdown, path, text, {like: isTrusted ? replacedFile : undefined}).catch((error) => {
     if (!replacedFile || !inPlaceErrorCodes.has(error.code)) throw error
     return writeFile(path, text)
   })
 }
 
-/** Writes a temporary file with mode 600, or with the owner and mode of `like`, and renames it to `path`. */
-export async function writeAtomically(shutdown: Shutdown, path: string, text: string, like?: Stats): Promise<void> {
-  const temporaryPath = join(dirname(path), `.rmqctl-${randomUUID()}`)
+/**
+ * Writes a temporary file with mode 600, or with the owner and mode of `like`, and renames it to `path`. Its name is
+ * `prefix` and a UUID.
+ */
+export async function writeAtomically(
+  shutdown: Shutdown,
+  path: string,
+  text: string,
+  {like, prefix = '.rmqctl-'}: {like?: Stats | undefined; prefix?: string} = {},
+): Promise<void> {
+  const temporaryPath = join(dirname(path), `${prefix}${randomUUID()}`)
   const removeHook = shutdown.addHook(() => rmSync(temporaryPath, {force: true}))
   try {
     const handle = await open(temporaryPath, 'wx', 0o600)

@@ -1,6 +1,6 @@
 import {rmSync} from 'node:fs'
-import {lstat, mkdir, readlink, realpath, stat} from 'node:fs/promises'
-import {dirname, resolve} from 'node:path'
+import {lstat, mkdir, readdir, readlink, realpath, rm, stat} from 'node:fs/promises'
+import {basename, dirname, join, resolve} from 'node:path'
 import {ConfigError, ToolError} from '../../lib/errors.js'
 import {assertTrusted} from '../../lib/file_owners.js'
 import {poll} from '../../lib/poll.js'
@@ -78,12 +78,19 @@ async function tryReplace(shutdown: Shutdown, target: string, edit: Edit): Promi
     const edited = await edit(text)
     // A process that was suspended for long has lost its lock.
     if ((await read()) !== text) return false
-    await writeAtomically(shutdown, target, edited)
+    const prefix = `.${basename(target)}.rmqctl-`
+    await removeLeftovers(dirname(target), prefix).catch(() => {})
+    await writeAtomically(shutdown, target, edited, {prefix})
     return true
   } finally {
     removeHook()
     await release().catch(() => {})
   }
+}
+
+/** Removes the temporary files of writers that were killed. They may hold secrets that the file itself no longer has. */
+async function removeLeftovers(directory: string, prefix: string): Promise<void> {
+  for (const name of await readdir(directory)) if (name.startsWith(prefix)) await rm(join(directory, name))
 }
 
 /** Returns the function that releases the lock, or `undefined` if it is held or cannot be taken over. */

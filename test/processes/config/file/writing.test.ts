@@ -75,6 +75,22 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', () => {
     })
   }
 
+  it('lets the next writer remove the copy that a killed one left, and no other file', async () => {
+    const file = fresh('x', 'old\n')
+    const other = `.y.rmqctl-${crypto.randomUUID()}`
+    writeFileSync(join(file, '..', other), '')
+    const code = `const {rewriteFile} = await import('${source}')
+      const shutdown = new (await import('${new URL('../../output/signals.ts', source)}')).Shutdown()
+      const handle = await (await import('node:fs/promises')).open(process.argv[1])
+      Object.getPrototypeOf(handle).sync = () => process.kill(process.pid, 'SIGKILL')
+      await rewriteFile(shutdown, process.argv[1], () => 'secret')`
+    const {signal} = spawnSync(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', code, file])
+    expect(signal).toBe('SIGKILL')
+    expect(left(file)).toEqual([expect.stringMatching(/^\.x\.rmqctl-/), other, 'x', 'x.lock'])
+    await rewriteFile(new Shutdown(), file, (text) => `${text}new\n`, 40_000)
+    expect({text: readFileSync(file, 'utf8'), left: left(file)}).toEqual({text: 'old\nnew\n', left: [other, 'x']})
+  })
+
   it('does not keep a later Ctrl-C from ending the command', () => {
     const code = `const {rewriteFile} = await import('${source}')
       const shutdown = new (await import('${new URL('../../output/signals.ts', source)}')).Shutdown()
