@@ -21,7 +21,7 @@ describe.each(['without-permissions', 'bulk-delete'])('the user name %s', (name)
   })
 
   it('is refused by apply before any change', async () => {
-    const stdin = JSON.stringify({users: [{name}, {name: 'other'}]})
+    const stdin = JSON.stringify({users: [name, 'other'].map((name) => ({name, password: 's3cret'}))})
     expect(await runRmqctl(broker, ['apply', '-'], {...asRmqctl, stdin})).toMatchObject({exitCode: 2, stderr})
   })
 })
