@@ -9,7 +9,7 @@ import {readCommands} from './manifest.js'
 import {explainIncomplete, parityPage} from './parity_page.js'
 import {schemaFile} from './schema_file.js'
 import {inRoot, root} from './setup.js'
-import {readResult, readRevision} from './test_results.js'
+import {readResult, readWorkTree} from './test_results.js'
 
 writeFileSync(inRoot('docs/reference/commands.md'), commandsPage(readCommands()))
 writeFileSync(inRoot('docs/definitions.schema.json'), schemaFile)
@@ -17,10 +17,10 @@ writeFileSync(inRoot('docs/reference/compatibility.md'), compatibilityPage())
 writeFileSync(inRoot('docs/reference/data-sources.md'), dataSourcesPage())
 
 const projects = suiteProjects
-  .map(({test}) => ({name: test.name, version: test.provide.version}))
+  .map(({test}) => ({...test, version: test.provide.version}))
   .filter(({version}) => matrixVersions.includes(version))
-const revision = readRevision(root)
-const results = new Map(projects.map(({name}) => [name, readResult(root, name, revision)]))
+const tree = readWorkTree(root)
+const results = new Map(projects.map((it) => [it.name, readResult(root, it.name, tree?.revisionOf(it))]))
 const problem = explainIncomplete(results)
 if (problem) {
   console.error(

@@ -73,7 +73,7 @@ export function formatRows(projects: string[], readStatus: (project: string) => 
 }
 
 /** The line must not start with a number, or .ci/run would take it for the counts of tests. */
-export function formatTotals(allStatuses: ProjectStatus[], {commit, isDirty}: Revision): string {
+export function formatTotals(allStatuses: ProjectStatus[], {commit, isDirty}: Omit<Revision, 'hash'>): string {
   const counts = statuses.map((status) => `${allStatuses.filter((it) => it === status).length} ${status}`)
   return `All projects at commit ${commit}${isDirty ? ' with uncommitted changes' : ''}: ${counts.join(', ')}`
 }

@@ -90,7 +90,7 @@ export function explainIncomplete(results: Map<string, ProjectResult | undefined
 function formatCommits(commits: string[]) {
   const distinct = [...new Set(commits)].sort().map((commit) => `\`${commit}\``)
   if (distinct.length === 1) return `The results are from commit ${distinct[0]}.`
-  return `The results are from commits ${distinct.join(', ')}, which have the same code and tests.`
+  return `The results are from commits ${distinct.join(', ')}, which have the same code, and the same tests for each result.`
 }
 
 /**

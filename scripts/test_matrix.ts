@@ -6,20 +6,30 @@
 import {spawnSync} from 'node:child_process'
 import {fileURLToPath, pathToFileURL} from 'node:url'
 
-import {globSync} from 'tinyglobby'
 import {parseCLI} from 'vitest/node'
 
 import {checkFileFilters, formatRows, formatTotals, parseMatrixArgs} from './matrix_projects.js'
-import {isFullRun, readResult, readRevision, statusOf, writeResult} from './test_results.js'
+import {
+  type FilePatterns,
+  isFullRun,
+  listTestFiles,
+  readResult,
+  readWorkTree,
+  statusOf,
+  type WorkTree,
+  writeResult,
+} from './test_results.js'
 
 const root = process.cwd()
 const configFile = 'vitest.matrix.config.ts'
 const {default: config} = await import(pathToFileURL(configFile).href)
-const projectConfigs: {test: {name: string; include: string[]; exclude?: string[]}}[] = config.test.projects
+const projectConfigs: {test: FilePatterns & {name: string}}[] = config.test.projects
 const allProjects = projectConfigs.map(({test}) => test.name)
 
-const listFilesByProject = () =>
-  new Map(projectConfigs.map(({test}) => [test.name, globSync(test.include, {ignore: test.exclude ?? []})]))
+const listFilesByProject = () => new Map(projectConfigs.map(({test}) => [test.name, listTestFiles(root, test)]))
+
+const readResults = (tree: WorkTree | undefined) =>
+  new Map(projectConfigs.map(({test}) => [test.name, readResult(root, test.name, tree?.revisionOf(test))]))
 
 function parseArgsOrExit() {
   try {
@@ -35,13 +45,15 @@ function parseArgsOrExit() {
 
 /** Returns the projects that have not passed. */
 function resume(projects: string[]) {
-  const revision = readRevision(root)
+  const tree = readWorkTree(root)
+  const results = readResults(tree)
   for (const project of projects) {
-    const result = readResult(root, project, revision)
+    const result = results.get(project)
     // The changes that the project ran with have been committed since, as the hash shows.
-    if (result?.isDirty && !revision?.isDirty) writeResult(root, project, {...result, ...revision})
+    if (result?.isDirty && tree && !tree.isDirty)
+      writeResult(root, project, {...result, commit: tree.commit, isDirty: false})
   }
-  return projects.filter((project) => statusOf(readResult(root, project, revision), isFullRun()) !== 'passed')
+  return projects.filter((project) => statusOf(results.get(project), isFullRun()) !== 'passed')
 }
 
 function runVitest(projects: string[]) {
@@ -55,10 +67,11 @@ function runVitest(projects: string[]) {
 }
 
 function printTable(projects: string[]) {
-  const revision = readRevision(root)
-  if (!revision) return console.log('No results are stored, because Git cannot read this directory.')
-  const readStatus = (project: string) => statusOf(readResult(root, project, revision), isFullRun())
-  console.log(['', ...formatRows(projects, readStatus), formatTotals(allProjects.map(readStatus), revision)].join('\n'))
+  const tree = readWorkTree(root)
+  if (!tree) return console.log('No results are stored, because Git cannot read this directory.')
+  const results = readResults(tree)
+  const readStatus = (project: string) => statusOf(results.get(project), isFullRun())
+  console.log(['', ...formatRows(projects, readStatus), formatTotals(allProjects.map(readStatus), tree)].join('\n'))
 }
 
 const {projects, isResumed, vitestArgs, fileFilters, options} = parseArgsOrExit()

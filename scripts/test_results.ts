@@ -1,9 +1,10 @@
 /** The results of the matrix, which `test/helpers/results_reporter.ts` stores in `test-results/`. */
 import {execFileSync} from 'node:child_process'
-import {createHash} from 'node:crypto'
+import {hash} from 'node:crypto'
 import {existsSync, mkdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 
+import {globSync} from 'tinyglobby'
 import type {TaskMeta} from 'vitest'
 
 export interface TestResult {
@@ -11,13 +12,23 @@ export interface TestResult {
   meta: TaskMeta
 }
 
-/** What a run tests. */
+/** What a project tests. */
 export interface Revision {
-  /** The hash of the names and contents of the files in `testedPaths`. */
+  /** The hash of the names and contents of the files in `testedPaths`, except the test files of other projects. */
   hash: string
   commit: string
-  /** Whether these files differ from the commit. */
+  /** Whether the files in `testedPaths` differ from the commit. */
   isDirty: boolean
+}
+
+/** The patterns that select the test files of a project. */
+export interface FilePatterns {
+  include: string[]
+  exclude?: string[]
+}
+
+export interface WorkTree extends Omit<Revision, 'hash'> {
+  revisionOf(project: FilePatterns): Revision
 }
 
 export interface ProjectResult extends Revision {
@@ -32,23 +43,34 @@ export type ProjectStatus = ProjectResult['status'] | 'missing'
 
 const testedPaths = ['src', 'bin', 'test', 'package-lock.json', 'vitest.config.ts', 'vitest.matrix.config.ts']
 
+const isTestFile = (file: string) => /\.test\.[jt]s$/.test(file)
+
+export const listTestFiles = (root: string, {include, exclude = []}: FilePatterns) =>
+  globSync(include, {cwd: root, ignore: exclude})
+
 export const isFullRun = () => Boolean(process.env.RMQCTL_TEST_FULL)
 
 /** Returns `undefined` if Git cannot read the directory, as in an unpacked archive. */
-export function readRevision(root: string): Revision | undefined {
+export function readWorkTree(root: string): WorkTree | undefined {
   const git = (...args: string[]) =>
     execFileSync('git', ['--no-optional-locks', ...args], {cwd: root, encoding: 'utf8', stdio: 'pipe'})
   try {
     const files = git('ls-files', '-z', '--cached', '--others', '--exclude-standard', ...testedPaths).split('\0')
-    const hash = createHash('sha256')
-    for (const file of files.filter((file) => file && existsSync(join(root, file))).sort()) {
-      const content = readFileSync(join(root, file))
-      hash.update(`${file}\0${content.length}\0`).update(content)
-    }
-    return {
-      hash: hash.digest('hex'),
+    const digests = files
+      .filter((file) => file && existsSync(join(root, file)))
+      .sort()
+      .map((file) => [file, hash('sha256', readFileSync(join(root, file)))] as const)
+    const state = {
       commit: git('rev-parse', '--short=12', 'HEAD').trim(),
       isDirty: git('status', '--porcelain', '--untracked-files=all', ...testedPaths) !== '',
+    }
+    return {
+      ...state,
+      revisionOf(project) {
+        const testFiles = new Set(listTestFiles(root, project))
+        const inputs = digests.filter(([file]) => !isTestFile(file) || testFiles.has(file))
+        return {...state, hash: hash('sha256', JSON.stringify(inputs))}
+      },
     }
   } catch {
     return undefined

@@ -14,14 +14,16 @@ import {
   type ProjectResult,
   type Revision,
   readResult,
-  readRevision,
+  readWorkTree,
   removeResult,
+  type WorkTree,
   writeResult,
 } from '../../scripts/test_results.js'
 import {listTests} from './summary_reporter.js'
 
 interface ProjectRun {
   project: TestProject
+  revision: Revision | undefined
   files: TestSpecification[]
   /** Whether nothing restricts the project to some of its tests. */
   isWhole: boolean
@@ -45,7 +47,7 @@ async function selectsAllTests(project: TestProject, files: TestSpecification[])
 /** Stores a project's failure at once, and its pass when its last file ends, because a run may be killed at any time. */
 export default class ResultsReporter implements Reporter {
   #vitest!: Vitest
-  #revision: Revision | undefined
+  #tree: WorkTree | undefined
   #runs = new Map<TestProject, ProjectRun>()
   #isCancelled = false
   #checkedErrorCount = 0
@@ -53,13 +55,14 @@ export default class ResultsReporter implements Reporter {
 
   onInit(vitest: Vitest) {
     this.#vitest = vitest
-    this.#revision = readRevision(vitest.config.root)
+    this.#tree = readWorkTree(vitest.config.root)
   }
 
   async onTestRunStart(allFiles: readonly TestSpecification[]) {
     for (const project of new Set(allFiles.map((file) => file.project))) {
       const files = allFiles.filter((file) => file.project === project)
-      this.#runs.set(project, {project, files, isWhole: await selectsAllTests(project, files), ended: []})
+      const revision = this.#tree?.revisionOf(project.config)
+      this.#runs.set(project, {project, revision, files, isWhole: await selectsAllTests(project, files), ended: []})
     }
   }
 
@@ -124,11 +127,10 @@ export default class ResultsReporter implements Reporter {
     run.hasFailed = true
   }
 
-  #store({project, ended}: ProjectRun, status: ProjectResult['status']) {
+  #store({project, revision, ended}: ProjectRun, status: ProjectResult['status']) {
     const {root} = this.#vitest.config
-    const revision = this.#revision
     if (!revision) return
-    if (readRevision(root)?.hash !== revision.hash) {
+    if (readWorkTree(root)?.revisionOf(project.config).hash !== revision.hash) {
       this.#vitest.logger.log(`The result of ${project.name} is not stored, because the tested files have changed.`)
       if (status === 'failed' && readResult(root, project.name, revision)) removeResult(root, project.name)
       return

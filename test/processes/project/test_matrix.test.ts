@@ -4,16 +4,18 @@ import {join} from 'node:path'
 
 import {describe, expect, it} from 'vitest'
 
-import {readResult, readRevision, writeResult} from '../../../scripts/test_results.js'
+import {readResult, readWorkTree, writeResult} from '../../../scripts/test_results.js'
 import {root} from '../../helpers/paths.js'
 import {createProject} from '../../helpers/temporary_project.js'
 
 const passing = `it('passes', () => {})`
 
+const filesOf = (name: string) => ({include: [`test/${name}/*`]})
+
 /** Commits a matrix whose projects have the given test files. They run one at a time, in alphabetical order. */
 function createMatrix(sources: Record<string, string[]>) {
   const projects = Object.keys(sources).map((name) => ({
-    test: {name, include: [`test/${name}/*`], globals: true, isolate: false},
+    test: {name, ...filesOf(name), globals: true, isolate: false},
   }))
   const reporters = ['summary', 'results'].map((name) => join(root, `test/helpers/${name}_reporter.ts`))
   const config = {test: {projects, reporters, maxWorkers: 1, cache: false}}
@@ -24,7 +26,7 @@ function createMatrix(sources: Record<string, string[]>) {
   for (const [name, texts] of Object.entries(sources))
     for (const [index, text] of texts.entries()) write(`test/${name}/file${index}.test.js`, text)
   commit()
-  const revision = readRevision(directory) ?? expect.unreachable()
+  const firstTree = readWorkTree(directory) ?? expect.unreachable()
   return {
     write,
     commit,
@@ -33,10 +35,15 @@ function createMatrix(sources: Record<string, string[]>) {
       const env = {PATH: process.env.PATH, TMPDIR: process.env.TMPDIR, NO_COLOR: '1', ...variables}
       return spawnSync(process.execPath, command, {cwd: directory, env, encoding: 'utf8'})
     },
-    read: (name: string) => readResult(directory, name, readRevision(directory)),
-    readFirstStatus: (name: string) => readResult(directory, name, revision)?.status,
+    read: (name: string) => readResult(directory, name, readWorkTree(directory)?.revisionOf(filesOf(name))),
+    readFirstStatus: (name: string) => readResult(directory, name, firstTree.revisionOf(filesOf(name)))?.status,
     storePass: (name: string) =>
-      writeResult(directory, name, {...revision, status: 'passed', isFull: false, comparisons: []}),
+      writeResult(directory, name, {
+        ...firstTree.revisionOf(filesOf(name)),
+        status: 'passed',
+        isFull: false,
+        comparisons: [],
+      }),
   }
 }
 
@@ -66,6 +73,15 @@ describe('npm run test:matrix', () => {
       status: 0,
       stdout: expect.stringMatching(/^\n4\.3 +passed +parity\nAll projects at commit \w{12}: 2 passed.*\n$/),
     })
+  })
+
+  it('repeats only the project whose test file has changed, but all of them for a helper', () => {
+    const matrix = createMatrix({changed: [passing], same: [passing]})
+    for (const name of ['changed', 'same']) matrix.storePass(name)
+    matrix.write('test/changed/file0.test.js', `${passing}; ${passing}`)
+    expect(matrix.run(['--resume']).stdout).toMatch(/\n2 passed, 0 failed\n.*: 2 passed, 0 failed, 0 missing\n$/s)
+    matrix.write('test/helpers/new.js', '')
+    expect(matrix.run(['--resume']).stdout).toContain('\n3 passed, 0 failed\n')
   })
 
   it('replaces a pass after any failure of that project, whichever reporter prints', () => {
@@ -120,16 +136,17 @@ describe('npm run test:matrix', () => {
 it('the hash covers the contents of the tested files that Git does not ignore', () => {
   const {directory, write, commit} = createProject({'src/a.ts': 'a', '.gitignore': '*.log'})
   commit()
-  const {hash} = readRevision(directory) ?? expect.unreachable()
+  const readRevision = () => readWorkTree(directory)?.revisionOf(filesOf('suite'))
+  const {hash} = readRevision() ?? expect.unreachable()
   for (const name of ['src/a.ts', 'src/ignored.log', 'README.md']) write(name, 'a')
-  expect(readRevision(directory)).toMatchObject({hash, isDirty: false})
+  expect(readRevision()).toMatchObject({hash, isDirty: false})
 
   const changes = [() => write('src/a.ts', 'b'), () => write('bin/new', ''), () => rmSync(join(directory, 'src/a.ts'))]
   const hashes = changes.map((change) => {
     change()
-    return readRevision(directory)?.hash
+    return readRevision()?.hash
   })
   expect(new Set([hash, ...hashes]).size).toBe(4)
   commit()
-  expect(readRevision(directory)).toMatchObject({hash: hashes[2], isDirty: false})
+  expect(readRevision()).toMatchObject({hash: hashes[2], isDirty: false})
 })
