@@ -86,6 +86,21 @@ describe.concurrent('requeue_messages', () => {
       expect(overlaps).toBe(0)
     })
 
+  it('lets two requeues take turns on a slow broker, where each would peek before the other moves', async ({
+    isolatedVhost,
+    onTestFinished,
+  }) => {
+    const {vhost} = isolatedVhost
+    await prepareDeadLetters(isolatedVhost, 'classic', 200)
+    const proxy = new InterceptingProxy(broker.url)
+    onTestFinished(proxy.close)
+    const url = await proxy.http((...args) => delayResponse(args[0].url?.endsWith('/dead/get') ? 2000 : 300)(...args))
+    const requeue = () => runRmqctl({...broker, url}, ['-q', '-p', vhost, 'requeue_messages', 'dead'], asRmqctl)
+    const outcomes = await Promise.all([requeue(), requeue()])
+    expect(outcomes.filter(({exitCode}) => exitCode !== 0).map(({stderr}) => stderr)).toEqual([])
+    expect(await drainQueue(broker, vhost, 'jobs')).toEqual(numbers(200))
+  })
+
   for (const type of ['classic', 'quorum'])
     it(`leaves nothing behind after Ctrl-C during its peek at a ${type} queue`, async ({
       isolatedVhost,

@@ -29,7 +29,8 @@ type Source = ResourceRef & {type: string}
 
 const maxAttempts = 20
 
-const maxBackoffMs = 500
+/** The pause must outgrow a whole attempt, or two moves on a slow broker keep peeking between each other's peek and start. */
+const backoffMs = (attempt: number) => randomInt(Math.min(250 * 2 ** attempt, 30_000))
 
 /**
  * Waits until all other message moves out of the queue `source` have ended, and then calls `move`. Starts over if
@@ -56,7 +57,7 @@ export async function runAfterEarlierMoves<T>(
       return await move(await finishEarlierMoves(client, source).catch(skipInDryRun))
     } catch (error) {
       if (!(error instanceof CompetingMoveError) || attempt === maxAttempts) throw error
-      await clock.sleep(randomInt(maxBackoffMs))
+      await clock.sleep(Math.min(backoffMs(attempt), client.remainingMs / 2))
     }
   }
 }
