@@ -226,7 +226,13 @@ const cases: RabbitmqadminCase[] = [
   inVhost('get', 'queue=orders', 'count=2', `payload_file=${join(workDirectory, 'payload')}`),
   {args: ['-V', vhost, 'import', file('definitions.json', definitions)]},
   {args: ['-V', vhost, '-q', 'import', file('definitions.json', definitions)]},
-  {args: ['import', file('refused.json', '{"queues":[{"name":"x"}]}')]},
+  {
+    args: ['import', file('refused.json', '{"queues":[{"name":"x"}]}')],
+    differs: {
+      reason: 'rmqctl parses the file before uploading it',
+      stderr: /^\*\*\* nothing was changed: .* have no vhost/,
+    },
+  },
   {
     args: ['import', file('broken.json', '{"users":')],
     differs: {reason: 'rmqctl parses the file before uploading it', stderr: /^\*\*\* The file \S+ is not valid JSON\./},
