@@ -21,9 +21,12 @@ import {createStagingError, rollBackStaging, type Staging, selectExisting, toSta
 
 /**
  * How long another move must show no progress to count as ended. With a quorum source, or while it returns staged messages,
- * a move may wait two ticks between shovels (`withCounts`).
+ * a move may wait two ticks between shovels (`withCounts`). Only the pauses between polls count, since a slow broker
+ * delays that move as it delays the polls.
  */
 const quietPeriodsMs = {default: 6000, withCounts: 15_000}
+
+const pollIntervalMs = 250
 
 type Source = ResourceRef & {type: string}
 
@@ -127,18 +130,18 @@ async function listFilledQueues(client: HttpClient, vhost: string, pattern: RegE
 /** @returns the names of the moves that have left objects behind */
 async function waitForMoves(client: HttpClient, source: Source): Promise<string[]> {
   let lastProgress: string | undefined
-  let activeAt = clock.now()
+  let quietMs = 0
   const observe = async () => {
     const {names, shovels, isRollingBack, progress} = await findMoves(client, source)
     for (const shovel of shovels) await waitForMoveShovel(client, source, shovel)
-    if (shovels.length > 0 || progress !== lastProgress) activeAt = clock.now()
+    quietMs = shovels.length > 0 || progress !== lastProgress ? 0 : quietMs + pollIntervalMs
     if (names.length > 0) lastProgress = progress
     const waitsForCounts = source.type === 'quorum' || isRollingBack
-    const isQuiet = clock.now() - activeAt >= quietPeriodsMs[waitsForCounts ? 'withCounts' : 'default']
+    const isQuiet = quietMs >= quietPeriodsMs[waitsForCounts ? 'withCounts' : 'default']
     return {names, haveEnded: names.length === 0 || isQuiet}
   }
   const describeWait = () => (lastProgress ? `an earlier move out of '${source.name}'` : '')
-  const wait = () => poll(observe, {until: ({haveEnded}) => haveEnded, intervalMs: 250})
+  const wait = () => poll(observe, {until: ({haveEnded}) => haveEnded, intervalMs: pollIntervalMs})
   try {
     return (await client.waitFor(describeWait, wait)).names
   } catch (error) {

@@ -1,4 +1,4 @@
-import {beforeEach, describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it, vi} from 'vitest'
 import {generateMoveName} from '../../../../src/operations/temporary.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
@@ -158,6 +158,20 @@ describe('a move that waits for others', () => {
     expect(await run('move_messages', 'failed', 'jobs')).toMatchObject({exitCode: 0})
     expect(broker.writes[0]).toMatch(firstWrite)
     expect(polls).toBeGreaterThanOrEqual(70)
+  })
+
+  it.each([
+    [20, firstWrite],
+    [30, /^DELETE \/exchanges/],
+  ])('takes a silent move for killed by the polls, however slow they are: %i', async (silentPolls, request) => {
+    const other = startOtherMove()
+    let polls = 0
+    broker.on(shovelListing, () => {
+      vi.advanceTimersByTime(900)
+      if (++polls === silentPolls) broker.exchanges.delete(other)
+    })
+    expect(await run('move_messages', 'failed', 'jobs')).toMatchObject({exitCode: 0})
+    expect(broker.writes[0]).toMatch(request)
   })
 
   it('allows a rollback the time to count its staging queues', async () => {
