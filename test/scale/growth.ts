@@ -19,6 +19,17 @@ interface Exception {
 /** The commands whose cost must grow. The first row that matches applies. */
 export const exceptions: readonly Exception[] = [
   {
+    commands: [
+      'list_connections -p shop',
+      'list_consumers',
+      'list_queues name consumers',
+      'apply {file} --replace --disconnect',
+    ],
+    growth: 'cluster',
+    before: '3.11',
+    reason: 'only the list of all connections has those that are not in the statistics yet',
+  },
+  {
     commands: ['list_queues', 'list_unresponsive_queues', 'list_exchanges', 'list_bindings'],
     growth: 'vhost',
     reason: 'it lists the objects of the virtual host',
@@ -37,12 +48,6 @@ export const exceptions: readonly Exception[] = [
     commands: ['delete_queue --where messages=0 --yes'],
     growth: 'vhost',
     reason: 'it selects among all queues of the virtual host',
-  },
-  {
-    commands: ['list_connections -p shop'],
-    growth: 'cluster',
-    before: '3.11',
-    reason: 'only the list of all connections has those that are not in the statistics yet',
   },
   {
     commands: ['describe_exchange', 'declare_shovel carry --src-queue source --dest-exchange amq.fanout'],
