@@ -25,26 +25,30 @@ describe.runIf(isVersionAtLeast('4.3'))('a transient queue that the broker denie
   const transient = {name: 'transient', durable: false}
   const durable = (count: number) => Array.from({length: count}, (_, index) => ({name: `q${index}`}))
 
-  it.each([
-    ['alone', [transient], '1 failed', 2],
-    ['among a few', [...durable(1), transient], '1 created, 1 failed', 3],
-    ['last in an import', [...durable(25), transient], '25 created, 1 failed', 3],
-    ['first in an import', [{...transient, name: 'a'}, ...durable(25)], '25 created, 1 failed', 3],
-    ['with nothing else in an import', durable(25).map((queue) => ({...queue, durable: false})), '25 failed', 2],
-  ])('fails in apply with the reason that declare_queue prints: %s', async (_, queues, summary, exitCode) => {
-    const reason = 'Feature `transient_nonexcl_queues` is deprecated.'
-    expect((await rmqctl('declare_queue', '--transient', 'transient')).stderr).toContain(reason)
-    const outcome = await apply({queues})
-    expect(outcome.stdout).toContain(`failed: ${reason}`)
-    expect(outcome).toMatchObject({exitCode, stdout: expect.stringContaining(`\n${summary}.\n`)})
+  const stderr = expect.stringContaining(
+    'nothing was changed: the broker denies transient queues. Make them durable, or set ',
+  )
+
+  it('fails in declare_queue with the reason of the broker', async () => {
+    expect((await rmqctl('declare_queue', '--transient', 'transient')).stderr).toContain(
+      'Feature `transient_nonexcl_queues` is deprecated.',
+    )
   })
 
-  it('names the setting to an administrator who may not declare it', async () => {
+  it.each([
+    ['alone', [transient]],
+    ['among a few', [...durable(1), transient]],
+    ['last in an import', [...durable(25), transient]],
+    ['first in an import', [{...transient, name: 'a'}, ...durable(25)]],
+    ['with nothing else in an import', durable(25).map((queue) => ({...queue, durable: false}))],
+  ])('is refused by apply before any change: %s', async (_, queues) => {
+    expect(await apply({queues})).toMatchObject({exitCode: 2, stderr})
+    expect(await rmqctl('-s', 'list_queues', 'name')).toMatchObject({exitCode: 0, stdout: ''})
+  })
+
+  it('names the setting to an administrator without permissions', async () => {
     await send('DELETE', `/permissions/${vhost}/guest`)
-    expect(await apply({queues: [transient]})).toMatchObject({
-      exitCode: 2,
-      stdout: expect.stringContaining('failed: the broker denies transient queues. Make them durable, or set '),
-    })
+    expect(await apply({queues: [transient]})).toMatchObject({exitCode: 2, stderr})
   })
 })
 
