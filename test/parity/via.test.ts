@@ -18,12 +18,12 @@ const isOld = inject('version') === '3.10.8'
 const user = 'via_user'
 
 /** Writes a program for --via that runs the node's own tools and logs their command lines. */
-function writeViaProgram({tools: {prefix, bin, env}}: typeof broker, name = 'way'): string {
+function writeViaProgram({tools: {prefix, bin, env}}: typeof broker, name = 'way', redirection = ''): string {
   const path = join(directory, name)
   const settings = Object.entries({...env, PATH: `${bin}:${env.PATH}`}).map(([key, value]) => `${key}=${value}`)
   writeFileSync(
     path,
-    `#!/bin/sh\necho "$*" >> ${log}\nexec env -i ${shellJoin(settings)} ${shellJoin([...prefix])} timeout 200 "$@"\n`,
+    `#!/bin/sh\necho "$*" >> ${log}\nexec env -i ${shellJoin(settings)} ${shellJoin([...prefix])} timeout 200 "$@" ${redirection}\n`,
   )
   chmodSync(path, 0o755)
   return path
@@ -195,7 +195,11 @@ it('reads at once what was just changed, and reaches a node under maintenance', 
   const actual = await startBroker({version: inject('version')})
   const env = {RMQCTL_VIA: writeViaProgram(actual, 'other')}
   const options = {env, link: createToolLink('rabbitmq-plugins')}
-  const upgrade = {env, link: createToolLink('rabbitmq-upgrade')}
+  // On 3.10.8, the node's own tool sometimes prints the node's log on stderr, where only rmqctl must be quiet.
+  const upgrade = {
+    env: {RMQCTL_VIA: writeViaProgram(actual, 'merged', '2>&1')},
+    link: createToolLink('rabbitmq-upgrade'),
+  }
   try {
     const plugins = async () => (await runRmqctl(actual, ['list', '-E', '-m', '-q'], options)).stdout.split('\n')
     for (const [verb, exists] of [
