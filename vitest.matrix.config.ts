@@ -2,6 +2,7 @@ import {availableParallelism} from 'node:os'
 import {defineConfig} from 'vitest/config'
 import {type State, states} from './test/compatibility/states.js'
 
+import {findChosenInstallation} from './test/helpers/broker/locate.js'
 import {type BrokerVersion, matrixVersions} from './test/helpers/broker/versions.js'
 import {globalSetup, onBroker, reporters, withoutBroker} from './vitest.config.js'
 
@@ -174,9 +175,14 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'system/windows': ['4.2.5'],
 }
 
+/** The version of `RMQCTL_TEST_RABBITMQ`, unless the matrix has it anyway. It runs what the newest of the matrix runs. */
+const extraVersions = [findChosenInstallation()?.version ?? []]
+  .flat()
+  .filter((version) => !Object.values(suites).flat().includes(version))
+
 const excludedOn = (version: BrokerVersion) =>
   Object.entries(onlyOn)
-    .filter(([, only]) => !only.includes(version))
+    .filter(([, only]) => !only.includes(extraVersions.includes(version) ? String(matrixVersions.at(-1)) : version))
     .map(([file]) => `test/${file}.test.ts`)
 
 /** The suite `slow` has the safety tests that do not fit into .ci/run. */
@@ -196,7 +202,7 @@ const project = (suite: string, version: BrokerVersion) => ({
 })
 
 export const suiteProjects = Object.entries(suites).flatMap(([suite, on]) =>
-  on.map((version) => project(suite, version)),
+  [...on, ...extraVersions].map((version) => project(suite, version)),
 )
 
 /** Each state of test/compatibility/ has a project, so that they run in parallel. */

@@ -82,7 +82,7 @@ This page lists the RabbitMQ versions, features and broker configurations that r
 
 ## Versions
 
-- **RabbitMQ 3.8 to 4.3** are supported. A command that needs a missing [feature](#features) changes nothing, and names the version that
+- **RabbitMQ 3.8 to 4.4** are supported. A command that needs a missing [feature](#features) changes nothing, and names the version that
   has it. In a mixed-version cluster, every running node must have the feature.
 - **RabbitMQ 3.6** is supported for users, virtual hosts, permissions, policies, lists and status; for declaring, publishing, getting
   and purging; for \`dump\`, \`diff\`, \`apply\`, \`doctor\` and \`check_upgrade\`; and as the source cluster for \`migrate\`. Its message
@@ -91,6 +91,8 @@ This page lists the RabbitMQ versions, features and broker configurations that r
 - **Newer versions** are treated as the latest version listed below. \`doctor\` reports them as untested.
 
 The tests run the commands on ${testedVersions.join(', ')}. The series 3.7 and 3.11 are untested.
+4.4.2 was built from RabbitMQ's source, on Erlang 29, because neither Debian nor conda-forge has it. It runs the integration, parity
+and safety suites, but not the [configurations](#configurations) below. Changes in 4.3.7 to 4.4.1 were dated from the source.
 
 ## Features
 

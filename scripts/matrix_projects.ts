@@ -1,6 +1,6 @@
 import {relative} from 'node:path'
 
-import {testedVersions} from '../src/model/capabilities.js'
+import {sortVersions} from '../src/model/capabilities.js'
 import type {ProjectStatus, Revision} from './test_results.js'
 
 const versionPattern = /^\d+(\.\d+)+$/
@@ -17,14 +17,17 @@ function matchesPattern(name: string, pattern: string): boolean {
  * @throws Error for a version or pattern that selects no project
  */
 export function parseMatrixArgs(args: string[], allProjects: string[]) {
+  const versions = sortVersions(new Set(allProjects.map((name) => splitName(name).version))).filter((version) =>
+    versionPattern.test(version),
+  )
   const patterns: string[] = []
   const vitestArgs: string[] = []
   for (const [index, arg] of args.entries()) {
     if (args[index - 1] === '--project') patterns.push(arg)
     else if (arg.startsWith('--project=')) patterns.push(arg.slice('--project='.length))
-    else if (testedVersions.includes(arg)) patterns.push(`${arg} *`)
+    else if (versions.includes(arg)) patterns.push(`${arg} *`)
     else if (versionPattern.test(arg))
-      throw new Error(`RabbitMQ ${arg} is not in the matrix. Available versions: ${testedVersions.join(', ')}.`)
+      throw new Error(`RabbitMQ ${arg} is not in the matrix. Available versions: ${versions.join(', ')}.`)
     else if (arg !== '--project' && arg !== '--resume') vitestArgs.push(arg)
   }
   const unmatched = patterns.find((pattern) => !allProjects.some((name) => matchesPattern(name, pattern)))

@@ -5,14 +5,12 @@
  * Usage: npm run test:setup [-- VERSION …] (default: all versions, and the software of test/system/ and test/applications/)
  */
 import {existsSync, rmSync, writeFileSync} from 'node:fs'
-import {testedVersions} from '../src/model/capabilities.js'
-
 import {installCelery} from '../test/applications/frameworks.js'
 import {findCodename} from '../test/helpers/broker/apt.js'
 import {createDebianChroot} from '../test/helpers/broker/chroot.js'
 import {InstallationNotFound, locateInstallation} from '../test/helpers/broker/locate.js'
 import {captureOutput, detectMachine, runProgram, SourceUnavailable, which} from '../test/helpers/broker/machine.js'
-import {type BrokerVersion, debianSuites} from '../test/helpers/broker/versions.js'
+import {type BrokerVersion, debianSuites, installableVersions} from '../test/helpers/broker/versions.js'
 import {installWindowsNodejs} from '../test/helpers/wine.js'
 
 /** The systemd unit of each package that has one. */
@@ -112,10 +110,10 @@ function installBroker(version: BrokerVersion) {
 
 try {
   const requestedVersions = process.argv.slice(2)
-  const unknownVersion = requestedVersions.find((version) => !testedVersions.includes(version))
-  if (unknownVersion) throw new SourceUnavailable(`${unknownVersion} is not one of ${testedVersions.join(', ')}`)
+  const unknownVersion = requestedVersions.find((version) => !installableVersions.includes(version))
+  if (unknownVersion) throw new SourceUnavailable(`${unknownVersion} is not one of ${installableVersions.join(', ')}`)
   installPackages(commonPackages)
-  for (const version of requestedVersions.length > 0 ? requestedVersions : testedVersions) installBroker(version)
+  for (const version of requestedVersions.length > 0 ? requestedVersions : installableVersions) installBroker(version)
   if (requestedVersions.length === 0) {
     installPackages([...systemPackages, ...symfonyPackages, ...winePackages])
     installCelery()

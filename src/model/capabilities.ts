@@ -33,6 +33,7 @@ export const testedVersions = [
   '4.1.3',
   '4.2.5',
   '4.3',
+  '4.4.2',
 ]
 
 /** The features that some versions lack, by first version. docs/reference/compatibility.md is generated from them. */

@@ -1,6 +1,6 @@
 import {realpathSync} from 'node:fs'
 import {homedir} from 'node:os'
-import {dirname, join} from 'node:path'
+import {dirname, join, resolve} from 'node:path'
 
 import {findCodename, installFromApt} from './apt.js'
 import {findInDebianChroot} from './chroot.js'
@@ -35,13 +35,32 @@ export class InstallationNotFound extends Error {}
 /** @throws SourceUnavailable */
 type Source = () => Installation
 
+const hasScripts = (directory: string) =>
+  ['rabbitmq-server', 'rabbitmq-env'].every((script) => isExecutable(join(directory, script)))
+
+/**
+ * Returns the installation that `RMQCTL_TEST_RABBITMQ` names, or `undefined` if the variable is not set.
+ *
+ * @throws InstallationNotFound if it is unusable, since the tests must not pass on another broker instead
+ */
+export function findChosenInstallation(machine = detectMachine()): (Installation & {version: string}) | undefined {
+  if (machine.chosenDirectory === undefined) return undefined
+  const bin = resolve(machine.chosenDirectory, 'sbin')
+  const installation = hasScripts(bin) ? createNativeInstallation(bin, machine.path) : undefined
+  if (installation?.version === undefined)
+    throw new InstallationNotFound(
+      `RMQCTL_TEST_RABBITMQ must name a directory with RabbitMQ's sbin and plugins, but is ${machine.chosenDirectory}.`,
+    )
+  if (!which('erl', machine) || !which('epmd', machine))
+    throw new InstallationNotFound('The broker in RMQCTL_TEST_RABBITMQ needs erl and epmd on the PATH.')
+  return {...installation, version: installation.version}
+}
+
 function findInstalled(machine: Machine): Installation {
   const server = which('rabbitmq-server', machine)
   const directories = [...(server ? [dirname(realpathSync(server))] : []), ...machine.packageDirectories]
   // Packages put a root-only wrapper on the PATH. Its directory lacks the other scripts.
-  const bin = directories.find((directory) =>
-    ['rabbitmq-server', 'rabbitmq-env'].every((script) => isExecutable(join(directory, script))),
-  )
+  const bin = directories.find(hasScripts)
   if (bin === undefined) throw new SourceUnavailable('rabbitmq-server is not installed')
   assertPrograms(machine, 'erl', 'epmd')
   return createNativeInstallation(bin, machine.path)
@@ -95,6 +114,8 @@ The tests that need no broker run with: npm run test:unit`
  * @throws InstallationNotFound if no source provides the version
  */
 export function locateInstallation(log: Logger, version?: BrokerVersion, machine = detectMachine()): Installation {
+  const chosen = findChosenInstallation(machine)
+  if (chosen && (version === undefined || matchesVersion(version, chosen.version))) return chosen
   const reasons = new Set<string>()
   for (const source of version ? listSourcesForVersion(version, log, machine) : listDefaultSources(log, machine)) {
     try {

@@ -17,6 +17,8 @@ export interface Machine {
   packageDirectories: string[]
   /** The directory for downloads. */
   cacheDirectory: string
+  /** The value of `RMQCTL_TEST_RABBITMQ`: the directory of an installation, which contains `sbin` and `plugins`. */
+  chosenDirectory?: string | undefined
 }
 
 /** A source of RabbitMQ is unusable on this machine. The message is a clause, such as `micromamba is not installed`. */
@@ -34,6 +36,7 @@ export const detectMachine = (): Machine => ({
   osRelease: existsSync('/etc/os-release') ? readFileSync('/etc/os-release', 'utf8') : '',
   packageDirectories: ['/usr/lib/rabbitmq/bin'],
   cacheDirectory: getCacheDirectory(),
+  chosenDirectory: process.env.RMQCTL_TEST_RABBITMQ || undefined,
 })
 
 export function isExecutable(file: string) {

@@ -31,6 +31,9 @@ export const condaVersions: readonly BrokerVersion[] = [
   '4.2.5',
 ]
 
+/** The versions that `npm run test:setup` installs. Any other needs `RMQCTL_TEST_RABBITMQ`. */
+export const installableVersions: readonly BrokerVersion[] = [...condaVersions, ...Object.keys(debianSuites)]
+
 /** Whether a version, such as `4.3.6`, equals the given version or belongs to the given series, such as `4.3`. */
 export const matchesVersion = (versionOrSeries: BrokerVersion, version: string) =>
   `${version}.`.startsWith(`${versionOrSeries}.`)

@@ -88,6 +88,25 @@ const nodes = (size = 1) =>
     ports: {amqp: 1, management: 2, stream: 3, distribution: 4 + i, epmd: 9},
   })) as ClusterSettings
 
+describe('RMQCTL_TEST_RABBITMQ', () => {
+  it('comes before an installed broker, and serves only its own version', () => {
+    rabbitmq('packaged', '4.2.5')
+    rabbitmq('chosen', '4.5.1')
+    machine.chosenDirectory = join(root, 'chosen')
+    expect([undefined, '4.5.1', '4.2.5'].map((version) => locateHere(version).version)).toEqual([
+      '4.5.1',
+      '4.5.1',
+      '4.2.5',
+    ])
+  })
+
+  it('is not replaced by another broker if it names no installation', () => {
+    rabbitmq('packaged', '4.2.5')
+    machine.chosenDirectory = join(root, 'missing')
+    expect(() => locateHere()).toThrow("RMQCTL_TEST_RABBITMQ must name a directory with RabbitMQ's sbin and plugins")
+  })
+})
+
 describe('any version', () => {
   it('is the one on the PATH, before that of a package and any download', () => {
     micromamba()
