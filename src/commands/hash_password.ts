@@ -1,12 +1,17 @@
-import {createHash, randomBytes} from 'node:crypto'
 import * as Flags from '@oclif/core/flags'
 import {BaseCommand} from '../cli/base/base.js'
 import {passwordArg} from '../cli/flags/password.js'
 import {ToolError, UsageError} from '../lib/errors.js'
+import {hashAlgorithms, hashPassword} from '../model/password_hashes.js'
 import {readPassword} from '../output/prompt.js'
 
-/** The names of the hashing algorithms that rabbitmqctl 4.3.6 accepts. */
-const algorithms = new Set(['sha256', 'sha-256', 'sha512', 'sha-512', 'md5'])
+/** Accepts the spellings of rabbitmqctl, such as `SHA-256` and `pbkdf2-sha256`. */
+function parseAlgorithm(name: string) {
+  const suffix = name.toLowerCase().replace(/^sha-/, 'sha').replace('-', '_')
+  const algorithm = hashAlgorithms.get(`rabbit_password_hashing_${suffix}`)
+  if (!algorithm) throw UsageError.badArgument(`unsupported hashing algorithm: ${name}`)
+  return algorithm
+}
 
 export default class HashPassword extends BaseCommand<typeof HashPassword> {
   static override summary = 'Print the salted hash of a password'
@@ -22,16 +27,14 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
     'hashing-algorithm': Flags.string({
       default: 'sha256',
       helpValue: '<algorithm>',
-      summary: 'Hash function: sha256, sha512 or md5',
+      summary: 'Hash function: sha256, sha512, md5 or, for RabbitMQ 4.4 and later, pbkdf2_sha256',
     }),
   }
   static override effect = 'read' as const
 
   protected override validate() {
-    const {'hashing-algorithm': algorithm} = this.flags
     if (this.args.cleartext_password === '') throw UsageError.badArgument('password cannot be an empty string')
-    if (!algorithms.has(algorithm.toLowerCase()))
-      throw UsageError.badArgument(`unsupported hashing algorithm: ${algorithm}`)
+    parseAlgorithm(this.flags['hashing-algorithm'])
   }
 
   protected override banner() {
@@ -43,9 +46,6 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
     const password =
       this.args.cleartext_password ?? (await readPassword(this.context, 'Password: ', this.printer.isQuiet))
     if (password === undefined) throw ToolError.block('not_enough_args', 'unavailable')
-    const salt = randomBytes(4)
-    const algorithm = this.flags['hashing-algorithm'].toLowerCase().replace('-', '')
-    const hash = createHash(algorithm).update(salt).update(password).digest()
-    await this.printer.printValue(Buffer.concat([salt, hash]).toString('base64'))
+    await this.printer.printValue(hashPassword(password, parseAlgorithm(this.flags['hashing-algorithm'])))
   }
 }

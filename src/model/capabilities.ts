@@ -257,6 +257,7 @@ export const features = {
     endpoint: /^\/api\/health\/checks\/reached-target-cluster-size/,
     source: 'rabbit_mgmt_dispatcher.erl',
   },
+  pbkdf2Hashes: {description: 'PBKDF2 password hashes', since: '4.4', source: 'release notes of 4.4.0'},
   mirroring: {description: 'mirrored classic queues', before: '4.0', source: 'release notes of 4.0.1'},
   queueMasterLocator: {description: 'the setting queue-master-locator', before: '4.3', source: 'seen on 4.3.6'},
 } as const satisfies Record<string, Feature>

@@ -70,7 +70,7 @@ export function listItemFeatures(category: string, item: JsonObject): FeatureNam
     case 'vhosts':
       return listVhostFeatures({...item, ...toObject(item.metadata)}, 'create')
     case 'users':
-      return Object.keys(item.limits ?? {}).length > 0 ? ['userLimits'] : []
+      return listUserFeatures(item)
     case 'topic_permissions':
       return ['topicPermissions']
     case 'parameters':
@@ -78,6 +78,11 @@ export function listItemFeatures(category: string, item: JsonObject): FeatureNam
     default:
       return []
   }
+}
+
+function listUserFeatures({limits, password_hash: hash, hashing_algorithm: algorithm}: JsonObject): FeatureName[] {
+  const names: FeatureName[] = Object.keys(limits ?? {}).length > 0 ? ['userLimits'] : []
+  return hash && algorithm === 'rabbit_password_hashing_pbkdf2_sha256' ? [...names, 'pbkdf2Hashes'] : names
 }
 
 function listParameterFeatures(component: string, value: JsonObject): FeatureName[] {

@@ -1,4 +1,4 @@
-import {createHash} from 'node:crypto'
+import {createHash, pbkdf2Sync} from 'node:crypto'
 
 import {describe, expect, it} from 'vitest'
 
@@ -26,6 +26,12 @@ describe('hash_password', () => {
       expect(isHashOf(stdout, algorithm, 'pä ss')).toBe(true)
     })
   }
+
+  it('derives a PBKDF2 hash with a salt of 16 bytes', async () => {
+    const {stdout} = await run('-q', 'hash_password', 'pä ss', '--hashing-algorithm', 'PBKDF2-sha256')
+    const bytes = Buffer.from(stdout, 'base64')
+    expect(bytes.subarray(16)).toEqual(pbkdf2Sync('pä ss', bytes.subarray(0, 16), 600_000, 32, 'sha256'))
+  })
 
   it('uses a new salt each time', async () => {
     const hashes = [await run('-q', 'hash_password', 'x'), await run('-q', 'hash_password', 'x')]

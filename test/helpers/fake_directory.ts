@@ -25,6 +25,8 @@ export class FakeDirectory extends FakeBroker {
   /** Bodies by the path of a GET request, in the format of `requests`. `undefined` stands for 404. */
   readonly responses = new Map<string, object | undefined>()
   readonly vhosts: Fields[] = [{name: '/'}]
+  /** Whether only the export has the password hashes, as from 4.4 on. */
+  hidesHashes = false
 
   constructor(version?: string) {
     super(version)
@@ -34,13 +36,20 @@ export class FakeDirectory extends FakeBroker {
     this.on(/^GET /, (_, [name]) => {
       const path = String(this.requests.at(-1)).slice('GET '.length)
       if (this.responses.has(path)) return toReply(this.responses.get(path))
-      if (path === '/users') return toReply([...this.users.values()])
-      return /^\/users\/[^/]+$/.test(path) ? toReply(this.users.get(String(name))) : undefined
+      if (path === '/users') return toReply([...this.users.values()].map(this.#toListed))
+      if (path === '/definitions' && this.hidesHashes) return toReply({users: [...this.users.values()]})
+      const user = this.users.get(String(name))
+      return /^\/users\/[^/]+$/.test(path) ? toReply(user && this.#toListed(user)) : undefined
     })
     const handle = fakeServers.get(origin)
     fakeServers.set(origin, (method, url, body) =>
       url.pathname === '/api/vhosts' ? [200, this.vhosts] : handle?.(method, url, body),
     )
+  }
+
+  readonly #toListed = (user: Fields): Fields => {
+    const {password_hash: hash, ...fields} = user
+    return this.hidesHashes ? {...fields, has_password: hash !== ''} : user
   }
 
   /** The password of the user is its name. */

@@ -23,3 +23,9 @@ export async function createVhost(broker: Broker, vhost: string, users = ['guest
 /** Serialises a body in which `'unreadable'` stands for an object that is nested too deeply for rmqctl to parse. */
 export const withUnreadableValue = (body: object) =>
   Buffer.from(JSON.stringify(body).replace('"unreadable"', `${'{"a":'.repeat(20_000)}1.0${'}'.repeat(20_000)}`))
+
+/** Fetches a user with its password hash, which from 4.4 on only the export has. */
+export async function getExportedUser(broker: Broker, name: string) {
+  const {users} = await sendRequest(broker, 'GET', '/definitions')
+  return users.find((user: {name: string}) => user.name === name)
+}

@@ -2,11 +2,13 @@ import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 import {callApi} from '../../helpers/broker/api.js'
 import {dropRequest, dropResponse, type ProxyHandler, passThrough} from '../../helpers/intercepting_proxy.js'
 import {putBehindProxy} from '../../helpers/live/proxy.js'
-import {sendRequest} from '../../helpers/live/requests.js'
+import {getExportedUser, sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {runRmqctl, runRmqctlInNewProcess} from '../../helpers/live/tools.js'
 
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
+const read = (path: string) =>
+  path.startsWith('/users/') ? getExportedUser(broker, path.slice('/users/'.length)) : send('GET', path)
 const paths = ['/users/carol', '/users/dave', '/vhosts/shared']
 
 async function removeObjects() {
@@ -61,10 +63,10 @@ describe.each(faults)('if another client acts just before %s,', (_, earlier) => 
     let created: unknown
     const create = async () => {
       await send('PUT', '/users/dave', {password: 'hunter2', tags: 'monitoring'})
-      created = await send('GET', '/users/dave')
+      created = await read('/users/dave')
     }
     const outcome = await runRmqctl(await handlingPuts(...earlier, after(create)), ['add_user', 'dave', 's3cret'])
-    expect(await send('GET', '/users/dave')).toEqual(created)
+    expect(await read('/users/dave')).toEqual(created)
     expect(outcome).toMatchObject({exitCode: 70, stderr: expect.stringContaining('already exists')})
   })
 })
@@ -80,14 +82,14 @@ describe.each([
     ['set_vhost_tags shared a', '/vhosts/shared', {description: 'old', tags: ['a']}],
   ])('succeeds: %s', async (line, path, fields) => {
     expect(await runRmqctl(await handlingPuts(fault), line.split(' '))).toMatchObject({exitCode: 0, stderr: ''})
-    expect(await send('GET', path)).toMatchObject(fields)
+    expect(await read(path)).toMatchObject(fields)
   })
 })
 
 describe('a write that an outdated one has undone is repeated', () => {
   /** Lets another client write back what it has read before the command, with its own change, as the command waits. */
   async function undoingOnce(path: string, change: object) {
-    const outdated = await send('GET', path)
+    const outdated = await read(path)
     return handlingPuts(async (request, response, proxy) => {
       const {status, headers, body} = await proxy.forward(request)
       await send('PUT', path, {...outdated, ...change})
@@ -102,7 +104,7 @@ describe('a write that an outdated one has undone is repeated', () => {
   ])('change_password of %s', async (_, options) => {
     const proxy = await undoingOnce('/users/carol', {tags: ['administrator', 'a']})
     expect(await runRmqctl(proxy, ['change_password', 'carol', 'hunter2'], options)).toMatchObject({exitCode: 0})
-    expect(await send('GET', '/users/carol')).toMatchObject({tags: ['administrator', 'a']})
+    expect(await read('/users/carol')).toMatchObject({tags: ['administrator', 'a']})
     expect(await runRmqctl(broker, ['authenticate_user', 'carol', 'hunter2'])).toMatchObject({exitCode: 0})
   })
 
@@ -110,10 +112,10 @@ describe('a write that an outdated one has undone is repeated', () => {
     ['another user', {}],
     ['the caller', asCarol],
   ])('set_user_tags of %s', async (_, options) => {
-    const before = await send('GET', '/users/carol')
+    const before = await read('/users/carol')
     const proxy = await undoingOnce('/users/carol', {})
     expect(await runRmqctl(proxy, ['set_user_tags', 'carol', 'a'], options)).toMatchObject({exitCode: 0})
-    expect(await send('GET', '/users/carol')).toEqual({...before, tags: ['a']})
+    expect(await read('/users/carol')).toEqual({...before, tags: ['a']})
   })
 
   it('set_vhost_tags', async () => {
@@ -135,6 +137,6 @@ it('change_password and set_user_tags both take effect if they have read the sam
   const lines = ['change_password carol hunter2', 'set_user_tags carol a']
   const outcomes = await Promise.all(lines.map((line) => runRmqctlInNewProcess(proxy, line.split(' '))))
   expect(outcomes).toMatchObject([{exitCode: 0}, {exitCode: 0}])
-  expect(await send('GET', '/users/carol')).toMatchObject({tags: ['a']})
+  expect(await read('/users/carol')).toMatchObject({tags: ['a']})
   expect(await runRmqctl(broker, ['authenticate_user', 'carol', 'hunter2'])).toMatchObject({exitCode: 0})
 })

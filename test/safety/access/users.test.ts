@@ -11,12 +11,12 @@ import type {Broker} from '../../helpers/broker/index.js'
 import {createTestContext} from '../../helpers/context.js'
 import {passThrough} from '../../helpers/intercepting_proxy.js'
 import {putBehindProxy} from '../../helpers/live/proxy.js'
-import {sendRequest} from '../../helpers/live/requests.js'
+import {getExportedUser, sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
 
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
-const getAlice = () => send('GET', '/users/alice')
+const getAlice = () => getExportedUser(broker, 'alice')
 const asAlice = {env: {RMQCTL_USERNAME: 'alice', RMQCTL_PASSWORD: 's3cret'}}
 const apply = (on: Broker, users: object[], options = {}, ...args: string[]) =>
   runRmqctl(on, ['apply', '-', ...args], {...asRmqctl, ...options, stdin: JSON.stringify({users})})
@@ -34,7 +34,7 @@ afterAll(removeUsers)
 
 type Redact = (user: Record<string, unknown>) => object
 
-/** What is announced for RabbitMQ 4.4. */
+/** What RabbitMQ 4.4 does. */
 const omitHash: Redact = ({password_hash: hash, ...user}) => ({...user, has_password: hash !== ''})
 
 /** Redacts the users in the responses of `/api/users`, and optionally those in exports. */

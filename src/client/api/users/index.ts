@@ -4,6 +4,7 @@ import {
   ignoreError,
   MissingFromApi,
   onStatus,
+  ToolError,
   translateStatus,
   UnexpectedResponse,
 } from '../../../lib/errors.js'
@@ -20,7 +21,7 @@ import {findRejectionMessage} from './credential_validator.js'
 export type User = CurrentUser
 
 /** A user with its password hash. The hash is in Base64, and empty if the user has no password. */
-export type UserWithHash = User & {password_hash: string; hashing_algorithm?: string}
+export type UserWithHash = Pick<User, 'name' | 'tags'> & {password_hash: string; hashing_algorithm?: string}
 
 /**
  * A user as `GET /api/users` returns it. RabbitMQ 4.4 returns `has_password` instead of the password hash, which is then
@@ -60,8 +61,10 @@ export async function listWithHashes(client: HttpClient): Promise<UserWithHash[]
 
 /** Like `listWithHashes`, for one user: `GET /api/users/{name}`. Throws UserNotFound (69). */
 export async function getWithHash(client: HttpClient, name: string): Promise<UserWithHash> {
-  const userWithHash = withKnownHash(await get(client, name), minHashBytes)
-  if (userWithHash) return userWithHash
+  return withKnownHash(await get(client, name), minHashBytes) ?? getExported(client, name)
+}
+
+async function getExported(client: HttpClient, name: string): Promise<UserWithHash> {
   const exported = (await listExported(client)).find((user) => user.name === name)
   if (!exported) throw new UserNotFound(name)
   return requireKnownHash(exported)
@@ -90,8 +93,8 @@ function requireKnownHash(user: UserResponse): UserWithHash {
 }
 
 /** Fetches a user: `GET /api/users/{name}`. Throws UserNotFound (69). */
-export async function get(client: HttpClient, name: string): Promise<User> {
-  return client.get<User>(path`/users/${name}`).catch(translateStatus({404: () => new UserNotFound(name)}))
+export async function get(client: HttpClient, name: string): Promise<UserResponse> {
+  return client.get<UserResponse>(path`/users/${name}`).catch(translateStatus({404: () => new UserNotFound(name)}))
 }
 
 /** Whether a user exists: `GET /api/users/{name}`, or `GET /api/users` if the name is not a valid path segment. */
@@ -165,15 +168,23 @@ const hasSamePassword = async (client: HttpClient, name: string, password: Passw
  */
 export const setPassword = (client: HttpClient, name: string, password: Password): Promise<void> =>
   update(client, name, async (reader) => {
-    const user = await get(reader, name)
-    const {tags} = user
+    const {tags, hash} = await getTagsAndHash(reader, name)
     if (tags === undefined) throw new MissingFromApi(`the management API does not return the tags of user '${name}'`)
     await assertStorableTags(client, 'user', tags)
     // A password gets a new salt, and so always changes the hash. Without the hash, an undone change cannot be seen.
-    const hash = withKnownHash(user, minHashBytes)?.password_hash
     const isReplaced = hash !== undefined && ('password' in password || password.password_hash !== hash)
     return {body: {...password, tags}, replaced: isReplaced ? {password_hash: hash} : {}}
   })
+
+/** The hash is `undefined` if the API withholds it, which does not prevent a change of the password. */
+async function getTagsAndHash(client: HttpClient, name: string) {
+  const user = await get(client, name)
+  const hash = withKnownHash(user, minHashBytes)?.password_hash
+  if (hash !== undefined || !user.has_password) return {tags: user.tags, hash}
+  const exported = await getExported(client, name).catch(ignoreError(ToolError))
+  // The tags may have changed during the export, which takes seconds on a large cluster.
+  return {tags: (await get(client, name)).tags, hash: exported?.password_hash}
+}
 
 /**
  * Replaces the tags of a user: `GET`, then `PUT /api/users/{name}`. The password hash is sent back, since the PUT would

@@ -4,12 +4,14 @@ import {isWellFormedHash, matchesStoredHash} from '../../../model/password_hashe
 import type {HttpClient} from '../../http/client.js'
 import type {ChangeRequest} from '../../http/options.js'
 import type {CurrentUser} from '../session/index.js'
+import {listWithHashes} from './index.js'
 
 /** The fields that change, such as `tags` and `password`, by user name. `undefined` means that the user is deleted. */
 type UserChanges = ReadonlyMap<string, JsonObject | undefined>
 
 /**
- * Checks whether changes would lock out the user that rmqctl logs in as: `GET /api/whoami` and `GET /api/users`.
+ * Checks whether changes would lock out the user that rmqctl logs in as: `GET /api/whoami` and `GET /api/users`, and
+ * from 4.4 on `GET /api/definitions` if another administrator has to take over.
  *
  * @returns a warning, if rmqctl's credentials will no longer be those of an administrator
  * @throws NothingChanged (2) if no internal administrator could log in afterwards, unless `allow_lockout` is set
@@ -23,18 +25,25 @@ export async function checkLockout(client: HttpClient, changes: UserChanges): Pr
   const listed = await client.list<JsonObject>('/users', {columns}, {name: 'string'})
   const before = listed.find(({name}) => name === login.username)
   if (!before || !hasAdministratorTag(before)) return undefined
-  const usersAfter = predictUsers(listed, changes)
-  const after = usersAfter.get(login.username) ?? {}
+  const after = predictUsers(listed, changes).get(login.username) ?? {}
   const subject = `rmqctl logs in as user '${login.username}'`
   // If the caller has no password now, another backend authenticates it, such as LDAP.
   if (hasAdministratorTag(after) && !hasPassword(before)) return undefined
   if (canAdminister(after))
     return accepts(after, login.password) ? undefined : `${subject}: give later commands the new password.`
-  if (client.account.allowsLockout || [...usersAfter.values()].some(canAdminister))
+  if (client.account.allowsLockout || (await keepsAdministrator(client, listed, changes)))
     return `${subject}, which has lost its administrator access: give later commands other credentials.`
   throw new NothingChanged(
     `${subject}, and no administrator could log in afterwards: first create another with add_user and set_user_tags, or set allow_lockout (RMQCTL_ALLOW_LOCKOUT=1).`,
   )
+}
+
+/** `has_password` is also true for an empty password and for a malformed hash, so the hashes have to confirm it. */
+async function keepsAdministrator(client: HttpClient, listed: readonly JsonObject[], changes: UserChanges) {
+  const findAdministrator = (users: readonly JsonObject[]) => predictUsers(users, changes).values().find(canAdminister)
+  const candidate = findAdministrator(listed)
+  if (!candidate || 'password_hash' in candidate) return candidate !== undefined
+  return findAdministrator(await listWithHashes(client)) !== undefined
 }
 
 /** A deleted user has no fields. */

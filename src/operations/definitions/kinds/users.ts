@@ -8,7 +8,7 @@ import {HttpError, ignoreError} from '../../../lib/errors.js'
 import {isSameJson, type Json, type JsonObject, omitFields, omitUndefined} from '../../../lib/json.js'
 import {toClause} from '../../../lib/text.js'
 import {supports} from '../../../model/capabilities.js'
-import {hashAlgorithms, matchesStoredHash} from '../../../model/password_hashes.js'
+import {findHashAlgorithm, hashAlgorithms, matchesStoredHash} from '../../../model/password_hashes.js'
 import {itemSchema, type Kind} from './kind.js'
 import {describeUnknownLimit} from './known_settings.js'
 import {toMap} from './values.js'
@@ -33,7 +33,7 @@ export const user: Kind = {
       format: 'rabbitmq-password-hash',
       description: 'Output of hash_password; an empty string means no password',
     },
-    hashing_algorithm: {enum: Object.keys(hashAlgorithms)},
+    hashing_algorithm: {enum: [...hashAlgorithms.keys()]},
     tags: {description: 'Such as administrator, monitoring, policymaker, management', $ref: '#/definitions/tags'},
     limits: {description: 'max-connections and max-channels', $ref: '#/definitions/limits'},
   }),
@@ -46,7 +46,9 @@ export const user: Kind = {
       password,
       password_hash,
       hashing_algorithm:
-        password_hash === undefined ? undefined : (hashing_algorithm ?? 'rabbit_password_hashing_sha256'),
+        password_hash === undefined
+          ? undefined
+          : (hashing_algorithm ?? findHashAlgorithm(String(password_hash)) ?? 'rabbit_password_hashing_sha256'),
       tags: tags === undefined ? undefined : session.parseTags(tags as string).toSorted(),
       limits: limits === undefined ? undefined : toMap(limits),
     }),

@@ -13,9 +13,9 @@ const formats: Readonly<Record<string, {isValid: (text: string) => boolean; mess
     isValid: (text) => parseMaxAgeMs(text) !== undefined,
     message: 'must be a number with Y, M, D, h, m or s, such as 7D',
   },
-  // MD5, SHA-256 and SHA-512 digests, each preceded by a four-byte salt.
+  // The lengths of salted MD5, SHA-256, PBKDF2 and SHA-512 hashes.
   'rabbitmq-password-hash': {
-    isValid: (text) => /^(?:[a-z\d+/]{27}=|[a-z\d+/]{48}|[a-z\d+/]{91}=)?$/i.test(text),
+    isValid: (text) => /^(?:[a-z\d+/]{27}=|[a-z\d+/]{48}|[a-z\d+/]{64}|[a-z\d+/]{91}=)?$/i.test(text),
     message: 'is not a hash from hash_password: for a plaintext password, use the password field',
   },
 }

@@ -18,7 +18,14 @@ const refusal = {exitCode: 2, stderr: expect.stringContaining('no administrator 
 const send = (method: string, path: string, body: object) => ['api', '-X', method, path, '--input', toFile(body)]
 const tags = ['administrator']
 
-describe('the last administrator', () => {
+describe.each([
+  ['with', false],
+  ['without', true],
+])('the last administrator, in a list %s password hashes,', (_, hidesHashes) => {
+  beforeEach(() => {
+    broker.hidesHashes = hidesHashes
+  })
+
   it.each<[string, () => string[]]>([
     ['delete_user', () => ['delete_user', 'guest']],
     ['set_user_tags', () => ['set_user_tags', 'guest', 'monitoring']],
@@ -48,9 +55,17 @@ describe('the last administrator', () => {
   it.each([
     ['no administrator tag', {tags: ['monitoring']}],
     ['no password', {password_hash: ''}],
+    ['an empty password', toHashFields('')],
+    ['a malformed hash', {password_hash: 'AAAAAAAA'}],
   ])('is not replaced by a user with %s', async (_, fields) => {
     broker.addUser('ops', tags, fields)
     expect(await run('delete_user', 'guest')).toMatchObject(refusal)
+  })
+
+  it('is replaced by a user with a password, although another has an empty one', async () => {
+    broker.addUser('blank', tags, toHashFields(''))
+    broker.addUser('ops', tags)
+    expect(await run('delete_user', 'guest')).toMatchObject({exitCode: 0})
   })
 
   it('is protected if another backend checks its password', async () => {

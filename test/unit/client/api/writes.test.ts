@@ -298,6 +298,23 @@ describe('an update that another client may undo', () => {
     expect(broker.users.get('web')).toMatchObject({tags: ['a'], password_hash: hash.password_hash})
   })
 
+  it.each([
+    ['is repeated if the old password came back', toHashFields('web'), hash],
+    ['is not repeated if that client has set another password', toHashFields('other'), toHashFields('other')],
+  ])('%s, which only the export shows', async (_, written, expected) => {
+    broker.hidesHashes = true
+    whileWaiting(() => broker.addUser('web', ['a'], written))
+    await users.setPassword(client, 'web', hash)
+    expect(broker.users.get('web')).toMatchObject({tags: ['a'], password_hash: expected.password_hash})
+  })
+
+  it('changes the password although a gateway refuses the export', async () => {
+    broker.hidesHashes = true
+    broker.on(/^GET \/definitions/, () => [403, {}])
+    await users.setPassword(client, 'web', hash)
+    expect(broker.users.get('web')).toMatchObject({password_hash: hash.password_hash})
+  })
+
   it.each<[string, () => unknown]>([
     ['has set other tags', () => broker.addUser('web', ['b'])],
     ['has deleted the user', () => broker.users.delete('web')],
