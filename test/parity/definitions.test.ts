@@ -359,7 +359,7 @@ describe('files that cannot be used', () => {
     'import_definitions',
     ...argv,
   ])
-  if (version === '4.3')
+  if (isVersionAtLeast('4.3'))
     compareOutcomes(
       broker,
       unread.map((args) => ({args})),

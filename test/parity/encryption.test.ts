@@ -115,7 +115,7 @@ describe('each tool decrypts what the other has encrypted', {timeout: 300_000}, 
 
 describe('lists', () => {
   // The list of ciphers is complete from 4.x on, that of hashes from a later version on.
-  const hasSame = {list_ciphers: isVersionAtLeast('4.0'), list_hashes: version === '4.3'}
+  const hasSame = {list_ciphers: isVersionAtLeast('4.0'), list_hashes: isVersionAtLeast('4.3')}
   for (const [command, isSame] of Object.entries(hasSame).filter(([command]) => !isOld || command === 'list_hashes')) {
     it(`${command} prints the names of the newest version`, async () => {
       const [output] = (await runWithLegacyProvider([[command]])) as [string]

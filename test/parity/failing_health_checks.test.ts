@@ -9,6 +9,7 @@ import {CertificateAuthority} from '../helpers/certificates.js'
 import {waitForBroker} from '../helpers/live/clients.js'
 import {compareOn, compareOnce, type ParityCase, sortJsonKeys} from '../helpers/live/compare.js'
 import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const version = inject('version')
 const isOld = version === '3.10.8'
@@ -75,7 +76,7 @@ describe('an unhealthy node', () => {
     })
 
     // The API of 3.10.8 and 4.0.5 crashes at such a file.
-    it.runIf(version === '4.3')('fails if a file is missing or not a certificate', async () => {
+    it.runIf(isVersionAtLeast('4.3'))('fails if a file is missing or not a certificate', async () => {
       const file = `${ca.directory}/server.pem`
       writeFileSync(file, 'nothing')
       for (const options of [[], json]) await compare({tool, args: [...expire, ...options], normalize: steady})

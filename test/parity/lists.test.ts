@@ -4,15 +4,15 @@ import type {ChannelModel} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
-import {type BrokerVersion, matrixVersions} from '../helpers/broker/versions.js'
+import type {BrokerVersion} from '../helpers/broker/versions.js'
 import {canPrintListsAsCsv, compareRows, compareRowsOn} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {buildTopology, removeTopology, specialVhost} from '../helpers/live/topology.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const version = inject('version')
 const isOld = version.startsWith('3.')
-const newer = matrixVersions.filter((each) => !each.startsWith('3.'))
 let connection: ChannelModel
 
 beforeAll(async () => {
@@ -135,6 +135,8 @@ describe('side by side: lists', () => {
 })
 
 interface Difference {
+  /** The first affected version. */
+  since?: string
   reason: string
   /** default: every version */
   on?: BrokerVersion[]
@@ -181,7 +183,7 @@ const knownDifferences: Difference[] = [
   },
   {
     reason: '4.x has no mirroring columns, which rmqctl keeps for older brokers',
-    on: newer,
+    since: '4.0',
     args: ['slave_pids'],
     rabbitmqctl: /^$/,
     rmqctl: /^busy\t$/m,
@@ -216,7 +218,8 @@ describe('a queue that has just been declared', () => {
 })
 
 describe('known differences', () => {
-  for (const {reason, args, ...expected} of knownDifferences.filter(({on = [version]}) => on.includes(version))) {
+  const applies = ({on = [version], since = version}: Difference) => on.includes(version) && isVersionAtLeast(since)
+  for (const {reason, args, ...expected} of knownDifferences.filter(applies)) {
     it(`${args[0]}: ${reason}`, async () => {
       recordDifference(reason)
       const line = ['-q', 'list_queues', ...inVhost, 'name', ...args]

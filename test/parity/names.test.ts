@@ -1,8 +1,9 @@
-import {afterEach, beforeEach, describe, expect, inject, it} from 'vitest'
+import {afterEach, beforeEach, describe, expect, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {diffRows, noDifference, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 import {generateAdversarialNames} from '../helpers/names.js'
 
 const vhost = 'names ä/b'
@@ -89,8 +90,7 @@ const refused = ['', '.', '..']
 const hasNewline = (name: string) => /[\r\n]/.test(name)
 
 /** The JSON of 3.10.8 and 4.0.5 reverses the digits in the escape of a control character: U+0001 is `\u1000` there. */
-const toRabbitmqctlJson = (name: string) =>
-  inject('version') !== '4.3' ? name.replace(/\p{Cc}/gu, reverseEscape) : name
+const toRabbitmqctlJson = (name: string) => (isVersionAtLeast('4.3') ? name : name.replace(/\p{Cc}/gu, reverseEscape))
 
 function reverseEscape(control: string): string {
   if (control > '\x1f' || '\b\t\n\f\r'.includes(control)) return control

@@ -1,24 +1,14 @@
-import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import {fileURLToPath} from 'node:url'
 
-import {afterAll, describe, inject} from 'vitest'
+import {afterAll, describe} from 'vitest'
 
+import {availableCommands} from '../helpers/live/catalogue.js'
 import {compareOutcomes, type KnownDifference} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {normalizeInfoKeyOrder} from '../helpers/live/tools.js'
 import {listInvalidCases, nodeCommands, splitArgs} from '../helpers/node_commands.js'
-
-const version = inject('version')
-
-interface CatalogueEntry {
-  name: string
-  tools: string[]
-  versions: string[]
-}
-const file = fileURLToPath(new URL('../data/catalogue.json', import.meta.url))
-const catalogue: CatalogueEntry[] = JSON.parse(readFileSync(file, 'utf8'))
 
 // rabbitmqctl has the commands of enabled plugins only, and this broker has few.
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-plugins-'))
@@ -30,7 +20,7 @@ writeFileSync(plugins, `[${named.map((name) => `rabbitmq_${name}`).join(',')}].\
 const differences: Record<string, KnownDifference> = {
   'join_cluster --disc --ram rabbit@x': {
     reason: '4.3 has no RAM nodes',
-    on: '4.3',
+    since: '4.3',
     exitCode: 65,
     stderr: /must be either disc or ram/,
   },
@@ -39,8 +29,7 @@ const differences: Record<string, KnownDifference> = {
 function exists(id: string): boolean {
   const [name = '', topic] = id.split(':').reverse()
   const tool = topic ? `rabbitmq-${topic}` : 'rabbitmqctl'
-  const entry = catalogue.find((each) => each.name === name && each.tools.includes(tool))
-  return entry?.versions.some((each) => each.startsWith(version)) ?? false
+  return availableCommands.some((each) => each.name === name && each.tools.includes(tool))
 }
 
 describe('invalid arguments for node commands', () => {

@@ -69,7 +69,7 @@ const columns = ['conn_name', 'port', 'peer_port', 'host', 'peer_host', 'ssl', '
 const hasProperties = !isVersionAtLeast('4.2')
 const noProperties = {
   reason: 'from 4.2, the API omits STOMP client properties',
-  on: ['4.2.5', '4.3'],
+  since: '4.2',
   exitCode: 0,
   stdout: /^.*\b1\b.*\[\]/m,
 }

@@ -32,7 +32,7 @@ const missingFields = [
   'file_descriptors',
   'release_series_support_status',
 ]
-const missingInOlder = version.startsWith('4.3') ? [] : ['crypto_lib_version']
+const missingInOlder = isVersionAtLeast('4.3') ? [] : ['crypto_lib_version']
 const missingInOldest = isOld ? ['enabled_plugin_file', 'raft_data_directory'] : []
 
 /** Sorts lines that rabbitmqctl prints in no order, and removes values that change or that only one tool has. */

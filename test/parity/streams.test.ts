@@ -120,7 +120,7 @@ describe('side by side: stream clients', () => {
   ]
   const crashes = {
     reason: 'from 3.12, the RabbitMQ tool crashes if a cell contains a map',
-    on: ['3.12.13', '3.13.7', '4.0.5', '4.1.3', '4.2.5', '4.3'],
+    since: '3.12',
     exitCode: 0,
     stdout: /#\{name => group ä, x => y\}/,
   }

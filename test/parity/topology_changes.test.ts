@@ -7,6 +7,7 @@ import {emptyVhost} from '../helpers/live/empty_vhost.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, exportWithRabbitmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const isOld = inject('version') === '3.10.8'
 
@@ -265,5 +266,5 @@ const invalidWithLatestUsage = [
 describe('side by side: usage errors of policies and queues', () =>
   compareOutcomes(
     broker,
-    [...wrong, ...(inject('version') === '4.3' ? invalidWithLatestUsage : [])].map((args) => ({args})),
+    [...wrong, ...(isVersionAtLeast('4.3') ? invalidWithLatestUsage : [])].map((args) => ({args})),
   ))

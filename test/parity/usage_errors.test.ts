@@ -1,27 +1,19 @@
-import {readFileSync} from 'node:fs'
 import {describe, inject} from 'vitest'
 import {readCommands} from '../../scripts/manifest.js'
-
+import type {CatalogueCommand} from '../../scripts/parity_page.js'
 import type {ManifestEntry} from '../../src/cli/parser/manifest_entry.js'
-import {type BrokerVersion, matchesVersion} from '../helpers/broker/versions.js'
+import type {BrokerVersion} from '../helpers/broker/versions.js'
+import {availableCommands} from '../helpers/live/catalogue.js'
 import {compareOutcomes, type ParityCase, stripUsage} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 
 const brokerVersion = inject('version')
 
-interface CatalogueEntry {
-  name: string
-  tools: string[]
-  class: 'full' | 'partial' | 'none'
-  versions: string[]
-}
-
-const read = (file: string) => JSON.parse(readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8'))
-const catalogue: CatalogueEntry[] = read('test/data/catalogue.json')
+const catalogue = availableCommands.filter((each) => each.class !== 'none')
 const commands = readCommands()
 
 /** Finds the manifest entry of a command, which may belong to another tool. */
-function entryOf({name, tools}: CatalogueEntry): ManifestEntry {
+function entryOf({name, tools}: CatalogueCommand): ManifestEntry {
   const topics = tools.map((tool) => tool.split('-')[1])
   const isMatch = ({id}: ManifestEntry) => id === name || topics.some((topic) => id === `${topic}:${name}`)
   return Object.values(commands).find(isMatch) as ManifestEntry
@@ -49,13 +41,11 @@ const misnamed = [
 /** These commands ignore extra arguments. Other tests compare them. */
 const takesAny = ['federation_status', 'reset_stats_db', 'shovel_status', 'trace_off', 'trace_on']
 
-const isAvailable = (each: CatalogueEntry) =>
-  each.class !== 'none' && each.versions.some((version) => matchesVersion(brokerVersion, version))
-const hasSameUsage = ({name}: CatalogueEntry) =>
+const hasSameUsage = ({name}: CatalogueCommand) =>
   ![...masking, ...withDifferentUsage, ...misnamed, ...(late[brokerVersion] ?? [])].includes(name)
 
 /** Makes one command line without arguments if some are needed, and one with too many. */
-function wrong(each: CatalogueEntry): ParityCase[] {
+function wrong(each: CatalogueCommand): ParityCase[] {
   const {name, tools} = each
   const args = Object.values(entryOf(each).args)
   const tool = tools[0] as string
@@ -67,13 +57,13 @@ function wrong(each: CatalogueEntry): ParityCase[] {
 }
 
 /** Compares only the error above the usage line, without a password to redact. */
-const errorOnlyCases = (each: CatalogueEntry): ParityCase[] =>
+const errorOnlyCases = (each: CatalogueCommand): ParityCase[] =>
   wrong(each)
     .filter(({args}) => !masking.includes(each.name) || args.length === 1)
     .map((line) => ({...line, normalize: stripUsage}))
 
 describe('side by side: errors above the usage lines of another version', () =>
-  compareOutcomes(broker, catalogue.filter((each) => isAvailable(each) && !hasSameUsage(each)).flatMap(errorOnlyCases)))
+  compareOutcomes(broker, catalogue.filter((each) => !hasSameUsage(each)).flatMap(errorOnlyCases)))
 
 describe('side by side: too few and too many arguments', () =>
-  compareOutcomes(broker, catalogue.filter((each) => isAvailable(each) && hasSameUsage(each)).flatMap(wrong)))
+  compareOutcomes(broker, catalogue.filter(hasSameUsage).flatMap(wrong)))

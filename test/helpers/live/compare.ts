@@ -23,6 +23,8 @@ export interface KnownDifference {
   reason: string
   /** The affected versions. Default: all. */
   on?: BrokerVersion | BrokerVersion[]
+  /** The first affected version, if all later ones are affected too. */
+  since?: BrokerVersion
   exitCode?: number
   stdout?: string | RegExp
   stderr?: RegExp
@@ -77,6 +79,7 @@ export const stripUsage = (text: string) => text.split('\n\nUsage\n')[0] ?? ''
  */
 function findApplicableDifference({differs}: ParityCase): Partial<KnownDifference> {
   if (!differs || ![differs.on ?? version].flat().includes(version)) return {}
+  if (differs.since && !isVersionAtLeast(differs.since)) return {}
   recordDifference(differs.reason)
   return differs
 }
@@ -207,7 +210,7 @@ export const canPrintListsAsCsv = !isVersionAtLeast('4.2')
 
 export const csvListDifference: KnownDifference = {
   reason: 'from 4.2, rabbitmqctl cannot print a list as CSV',
-  on: ['4.2.5', '4.3'],
+  since: '4.2',
   exitCode: 0,
   stdout: /^.*"\[.*\]".*$/m,
 }
