@@ -119,6 +119,8 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'cluster/upgrade/stomp': ['3.13.7'],
   'cluster/upgrade/three_nodes': ['3.13.7'],
   'cluster/upgrade/two_nodes': ['3.13.7'],
+  // It needs a newer version in RMQCTL_TEST_RABBITMQ.
+  'cluster/upgrade/latest': ['4.3'],
 
   'scale/definitions': ['3.13.7', '4.2.5'],
   'scale/migrate': ['4.2.5'],

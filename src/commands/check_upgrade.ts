@@ -41,8 +41,8 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
     'Check a cluster for RabbitMQ upgrade blockers and breaking changes. Findings name the affected objects and applications, and suggest a fix. This command is read-only'
   static override usage = 'check_upgrade [<version>] [--file <file>] [--verbose]'
   static override examples = [
-    '<%= config.bin %> <%= command.id %> 4.3',
-    '<%= config.bin %> <%= command.id %> 4.3 --file definitions.json',
+    '<%= config.bin %> <%= command.id %> 4.4',
+    '<%= config.bin %> <%= command.id %> 4.4 --file definitions.json',
   ]
   static override ignoresDryRun = true
   static override section = 'Monitoring, observability and health checks'
@@ -90,7 +90,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
     const findings = prependCommandFlags(found, this.connectionArgs)
     const blockerCount = findings.filter(isError).length
     const lines = formatFindings(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
-    const conclusion = blockerCount === 0 ? formatConclusion(upgrade, findings) : []
+    const conclusion = blockerCount === 0 ? formatConclusion(upgrade, findings, this.args.version) : []
     await this.printer.printResult({
       lines: [formatHeading(cluster, upgrade), '', ...lines, ...conclusion, ...this.#formatFullPathAdvice(from)],
       object: fromJson({cluster, from, to, path: upgrade.path ?? null, findings: findings.map(findingToJson)}),
@@ -151,7 +151,9 @@ function formatHeading(cluster: string, {from, to, path}: Upgrade): string {
   return `${cluster} · RabbitMQ ${versions}${detour}`
 }
 
-function formatConclusion({path}: Upgrade, findings: readonly Finding[]): string[] {
+function formatConclusion({path}: Upgrade, findings: readonly Finding[], requested: string | undefined): string[] {
+  if (path?.length === 0 && requested === undefined)
+    return [`rmqctl knows no series after ${knownSeries.at(-1)}. To check an upgrade to a newer one, upgrade rmqctl.`]
   if (path?.length === 0) return findings.length === 0 ? ['There is nothing to upgrade.'] : []
   const hasUnknown = findings.some(({category}) => category === 'unknown')
   return hasUnknown

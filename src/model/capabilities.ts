@@ -258,6 +258,7 @@ export const features = {
     source: 'rabbit_mgmt_dispatcher.erl',
   },
   pbkdf2Hashes: {description: 'PBKDF2 password hashes', since: '4.4', source: 'release notes of 4.4.0'},
+  streamInitialOffset: {description: 'an initial offset for streams', since: '4.4', source: 'release notes of 4.4.0'},
   mirroring: {description: 'mirrored classic queues', before: '4.0', source: 'release notes of 4.0.1'},
   queueMasterLocator: {description: 'the setting queue-master-locator', before: '4.3', source: 'seen on 4.3.6'},
 } as const satisfies Record<string, Feature>
@@ -398,6 +399,12 @@ const capabilities = {
   topicWildcardLimit: {since: '4.3.5', source: 'release notes of 4.3.5'},
   /** A shovel with `src-delete-after` and a reconnect delay restarts only after a failure, not when it has finished. */
   transientShovels: {before: '4.3.5', source: 'rabbit_shovel_dyn_worker_sup.erl'},
+  /** The checks for quorum and for leaders omit the virtual hosts in which a non-administrator has no permissions. */
+  filteredQuorumChecks: {since: '4.3.7', source: 'rabbit_mgmt_wm_health_check_node_is_quorum_critical.erl'},
+  /** The check for virtual hosts omits those in which a user without the monitoring tag has no permissions. */
+  filteredVhostCheck: {since: ['4.3.9', '4.4.2'], source: 'rabbit_mgmt_wm_health_check_virtual_hosts.erl'},
+  /** The default of `channel_max` is 256 instead of 2,047. */
+  smallDefaultChannelMax: {since: '4.4.1', source: 'deps/rabbit/Makefile'},
 
   /** `cluster_status` shows CPU cores. */
   cliCpuCores: {since: ['3.10.18', '3.11.9'], source: 'deps/rabbitmq_cli'},

@@ -162,7 +162,7 @@ describe.runIf(isNewest)('a node of 4.3', () => {
   const locator = {arguments: {'x-queue-master-locator': 'client-local'}}
 
   it('has nothing to upgrade', async () => {
-    const outcome = await runRmqctl(broker, ['check_upgrade'], asRmqctl)
+    const outcome = await runRmqctl(broker, ['check_upgrade', '4.3'], asRmqctl)
     expect(outcome).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/\n\nThere is nothing to upgrade\.\n$/)})
   })
 

@@ -40,7 +40,9 @@ describe('check_upgrade', () => {
   it('exits with 64 for a version that it does not know', async () => {
     const {exitCode, stdout, stderr} = await run('check_upgrade', '5.0')
     expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
-    expect(stderr).toContain('unknown RabbitMQ version 5.0. Known series: 3.11, 3.12, 3.13, 4.0, 4.1, 4.2 and 4.3.\n')
+    expect(stderr).toContain(
+      'unknown RabbitMQ version 5.0. Known series: 3.11, 3.12, 3.13, 4.0, 4.1, 4.2, 4.3 and 4.4.\n',
+    )
   })
 
   it('checks an export without a broker', async () => {
@@ -100,17 +102,17 @@ describe('check_upgrade', () => {
       const lines = stdout.replaceAll(file, 'FILE').split('\n')
       return [exitCode, lines[0], lines.at(-2)]
     }
-    const fullPathHint = 'To check the full upgrade path: rmqctl check_upgrade 4.3 --file FILE'
+    const fullPathHint = 'To check the full upgrade path: rmqctl check_upgrade 4.4 --file FILE'
     expect(await advice('3.13.7')).toEqual([0, 'FILE · RabbitMQ 3.13.7 → 4.2.8', fullPathHint])
     expect(await advice('4.2.1')).toEqual([
       69,
-      'FILE · RabbitMQ 4.2.1 → 4.3',
+      'FILE · RabbitMQ 4.2.1 → 4.4',
       expect.not.stringContaining('upgrade path'),
     ])
-    expect(await advice('4.3.6')).toEqual([
+    expect(await advice('4.4.2')).toEqual([
       0,
-      'FILE · RabbitMQ 4.3.6',
-      expect.stringMatching(/^unknown .* running cluster/),
+      'FILE · RabbitMQ 4.4.2',
+      expect.stringContaining('knows no series after 4.4'),
     ])
   })
 
@@ -180,10 +182,20 @@ describe('check_upgrade on a degraded cluster', () => {
 
   it('does not pass while a node is down, even if there is nothing to upgrade', async () => {
     createBroker('4.3.6').on(/^GET \/nodes$/, () => [200, [{name: 'rabbit@two', running: false}]])
-    const {exitCode, stdout} = await run('check_upgrade')
+    const {exitCode, stdout} = await run('check_upgrade', '4.3')
     expect(exitCode).not.toBe(0)
     expect(stdout).toContain('rabbit@two is down')
     expect(stdout).not.toContain('nothing to upgrade')
+  })
+
+  it.each([
+    ['4.3.6', [], '4.3.6 → 4.4'],
+    ['4.3.6', ['4.3'], 'There is nothing to upgrade.'],
+    ['4.4.2', [], 'rmqctl knows no series after 4.4.'],
+    ['4.5.0', [], 'rmqctl knows no series after 4.4.'],
+  ])('on %s with the arguments %j, prints %s', async (version, args, text) => {
+    createBroker(version)
+    expect(await run('check_upgrade', ...args)).toMatchObject({exitCode: 0, stdout: expect.stringContaining(text)})
   })
 
   it('starts from the version of the oldest node', async () => {
@@ -194,7 +206,7 @@ describe('check_upgrade on a degraded cluster', () => {
     }))
     createBroker('4.3.6').on(/^GET \/nodes$/, () => [200, nodes])
     const {stdout} = await run('check_upgrade')
-    expect(stdout.split('\n')[0]).toMatch(/4\.2\.5.* 4\.3/)
+    expect(stdout.split('\n')[0]).toMatch(/4\.2\.5.* 4\.4/)
     expect(stdout).toContain('The nodes run different versions')
   })
 

@@ -43,6 +43,7 @@ export const upgradeRules = [
     queues.unsynchronisedMirrorsRule,
     queues.undefinedQueueTypeRule,
     clients.frameMaxRule,
+    settings.channelMaxRule,
     nodes.delayedMessagesRule,
     queues.rejectedArgumentsRule,
     bindings.topicWildcardsRule,
@@ -69,6 +70,8 @@ export const upgradeRules = [
   ]),
   ...inCategory('unknown', [
     settings.messageSizeRule,
+    settings.possibleChannelMaxRule,
+    settings.oidcDiscoveryRule,
     unknown.xDeathRule,
     clients.amqpAddressV1Rule,
     clients.amqpDurabilityRule,

@@ -32,7 +32,7 @@ export const experimentalKhepriRule: UpgradeRule = {
 
 /**
  * The release series to which a cluster can be upgraded only after the stable feature flags of the previous series have been
- * enabled. 3.13 is absent because it requires no new flags, and 4.3 because it enables them itself.
+ * enabled. 3.13 is absent because it requires no new flags, and 4.3 and 4.4 because they enable them themselves.
  */
 const seriesRequiringFlags = ['3.11', '3.12', '4.0']
 

@@ -1,7 +1,8 @@
 import {getProplistValue, termToString} from '../../../lib/erlang/parse.js'
 import {atomName, type Term} from '../../../lib/erlang/term.js'
 import {formatList} from '../../../lib/text.js'
-import {clusterFinding, crossesVersion, type UpgradeContext, type UpgradeRule} from './rule.js'
+import {isAmqp091Client} from './clients.js'
+import {clusterFinding, crossesVersion, gainsCapability, type UpgradeContext, type UpgradeRule} from './rule.js'
 
 /** A setting of `rabbitmq.conf` with which a node of a newer version does not start. */
 interface RejectedSetting {
@@ -187,6 +188,54 @@ export const messageSizeRule: UpgradeRule = {
     if (Number(findSetting(upgrade, 'rabbit.max_message_size') ?? oldMaxMessageBytes) !== oldMaxMessageBytes) return []
     return clusterFinding(
       'whether messages are larger than 16 MiB: 4.0 rejects them, unless max_message_size in rabbitmq.conf allows more',
+    )
+  },
+}
+
+/** The defaults of `channel_max` before and from 4.4.1. */
+const defaultChannelMax = {old: 2047, new: 256}
+
+/** Any other limit was configured, and so it stays. The API does not tell a configured 2047 from the default. */
+const lowersChannelMax = (upgrade: UpgradeContext) =>
+  gainsCapability(upgrade, 'smallDefaultChannelMax') &&
+  Number(findSetting(upgrade, 'rabbit.channel_max') ?? defaultChannelMax.old) === defaultChannelMax.old
+
+export const channelMaxRule: UpgradeRule = {
+  name: 'channel-max',
+  source: 'deps/rabbit/Makefile of 4.4.1, seen from 4.2.5 to 4.4.2',
+  find(upgrade) {
+    const {cluster} = upgrade
+    const names = cluster.snapshot.connections
+      .filter((connection) => isAmqp091Client(connection) && Number(connection.channels) > defaultChannelMax.new)
+      .map(({name}) => name)
+    if (names.length === 0 || !lowersChannelMax(upgrade)) return []
+    return clusterFinding(
+      'applications have more than 256 channels on a connection, the default limit from 4.4.1 on: set channel_max = 2048 in rabbitmq.conf and restart the nodes, or use fewer channels',
+      {clients: cluster.findApplications(names)},
+    )
+  },
+}
+
+export const possibleChannelMaxRule: UpgradeRule = {
+  name: 'possible-channel-max',
+  source: channelMaxRule.source,
+  find(upgrade) {
+    if (!lowersChannelMax(upgrade) || channelMaxRule.find(upgrade).length > 0) return []
+    return clusterFinding(
+      'whether applications ever need more than 256 channels on a connection: 4.4.1 refuses them, unless channel_max in rabbitmq.conf allows more',
+    )
+  },
+}
+
+export const oidcDiscoveryRule: UpgradeRule = {
+  name: 'oidc-discovery',
+  since: '4.4',
+  source: 'release notes of 4.4.0',
+  find({cluster}) {
+    if (!cluster.snapshot.nodes.some((node) => node.enabled_plugins?.includes('rabbitmq_auth_backend_oauth2')))
+      return []
+    return clusterFinding(
+      "whether the OAuth 2 provider's discovery document has only HTTPS endpoints and a matching issuer, which UAA's lacks: otherwise 4.4 refuses it, unless auth_oauth2.discovery.* in rabbitmq.conf allows that",
     )
   },
 }

@@ -24,6 +24,7 @@ const requirementsBySeries: Readonly<Record<string, SeriesRequirements>> = {
   '4.1': {from: ['3.13', '4.0'], erlang: '26.2'},
   '4.2': {from: ['3.13', '4.0', '4.1'], erlang: '26.2', lastOnErlang26: '4.2.8'},
   '4.3': {from: ['4.2'], erlang: '26.2', lastOnErlang26: '4.3.2'},
+  '4.4': {from: ['4.2', '4.3'], erlang: '27.0'},
 }
 
 export const knownSeries: readonly string[] = Object.keys(requirementsBySeries)

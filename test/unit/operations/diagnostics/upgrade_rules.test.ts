@@ -356,6 +356,29 @@ const found: Record<string, Case[]> = {
       command: 'sync_queue -p / a',
     },
   ],
+  'channel-max': [
+    {
+      from: '4.3.6',
+      to: '4.4',
+      now: {connections: [client('one', {channels: 257}), client('two', {channels: 256}), client('new')]},
+      extra: settings('[{rabbit,[{channel_max,2047}]}]'),
+      message: /^applications have more than 256 channels on a connection/,
+      clients: ['app of one'],
+    },
+  ],
+  'possible-channel-max': ['4.2.5', '4.4.0'].map((from) => ({
+    from,
+    to: '4.4.1',
+    message: /^whether applications ever need more than 256 channels/,
+  })),
+  'oidc-discovery': [
+    {
+      from: '4.3.6',
+      to: '4.4',
+      now: {nodes: [{name: 'n1', enabled_plugins: ['rabbitmq_auth_backend_oauth2']}]},
+      message: /^whether the OAuth 2 provider's discovery document/,
+    },
+  ],
   'frame-max': [
     {
       from: '4.0.5',
@@ -781,6 +804,15 @@ const found: Record<string, Case[]> = {
 const cases = Object.entries(found).flatMap(([name, all]) => all.map((each) => [name, each] as const))
 
 describe('the upgrade rules', () => {
+  it.each([
+    ['a configured limit', '4.4', 2048],
+    ['no limit', '4.4', 0],
+    ['a release that has the old default', '4.4.0', 2047],
+  ])('accept many channels with %s', (_, to, limit) => {
+    const now = {connections: [client('one', {channels: 257})]}
+    expect(listRules('4.3.6', to, now, settings(`[{rabbit,[{channel_max,${limit}}]}]`))).toEqual([])
+  })
+
   it('have a test case each', () => {
     expect(Object.keys(found).sort()).toEqual(upgradeRules.map(({name}) => name).sort())
   })
@@ -1018,6 +1050,7 @@ describe('the upgrade tests on real brokers', () => {
     'intermediate-erlang-versions': erlangIsBundled,
     'delayed-messages': 'neither Debian nor conda-forge has the plugin',
     'third-party-plugins': 'neither Debian nor conda-forge has a third-party plugin',
+    'oidc-discovery': 'it predicts nothing about the provider, which the API does not show',
     'skipped-checks': 'it predicts nothing',
   }
 

@@ -32,8 +32,8 @@ describe('the upgrade path', () => {
   it.each(paths)('leads from %s to %s', (from, to, path) => expect(findUpgradePath(from, to)).toEqual(path))
 
   it('continues with the first version on the path to the newest one', () => {
-    const next = ['3.10.8', '3.11.5', '3.13.7', '4.0.5', '4.2.0', '4.3.6', '3.8.9'].map(findNextVersion)
-    expect(next).toEqual(['3.11', '3.11.18', '4.2.8', '4.2', '4.3', undefined, '4.3'])
+    const next = ['3.10.8', '3.11.5', '3.13.7', '4.0.5', '4.2.0', '4.3.6', '4.4.0', '3.8.9'].map(findNextVersion)
+    expect(next).toEqual(['3.11', '3.11.18', '4.2.8', '4.2', '4.4', '4.4', undefined, '4.4'])
   })
 
   it('knows series and their patch versions', () => {
