@@ -1,7 +1,11 @@
-import {HttpError, ignoreError, UnsupportedFeature} from '../../lib/errors.js'
+import {HttpError, ignoreError, ToolError, UnsupportedFeature} from '../../lib/errors.js'
+import {formatList} from '../../lib/text.js'
 import type {HttpClient} from '../http/client.js'
 import {isAddressable, path} from '../http/path.js'
 import * as nodes from './nodes/index.js'
+import {listHiddenVhosts} from './session/access.js'
+import * as session from './session/index.js'
+import {nodeSupports} from './versions.js'
 import * as vhosts from './vhosts/index.js'
 
 export type Alarm = nodes.NodeAlarm
@@ -30,8 +34,9 @@ export interface ExpiringListener {
   /** The address on which the node listens. An IPv6 address is written without brackets. */
   interface: string
   port: number
-  certfile: string
-  cacertfile: string
+  /** The paths of the files. Absent from 4.3.7 on. */
+  certfile?: string
+  cacertfile?: string
   certfile_expires_on: CertificateExpiry
   cacertfile_expires_on: CertificateExpiry
 }
@@ -126,19 +131,55 @@ async function listNodeAlarms(client: HttpClient): Promise<Alarm[]> {
 /**
  * Lists the virtual hosts that are down on `node`, the serving node: `GET /api/health/checks/virtual-hosts`, or
  * `GET /api/vhosts` before 3.8.10.
+ *
+ * @throws ToolError (77) if none is down, but the broker may have omitted some
  */
 export async function listDownVhosts(client: HttpClient, node: string | undefined): Promise<string[]> {
   const result = await fetchCheckIfSupported(client, '/virtual-hosts')
   if (!result) return vhosts.listDownOn(client, `${node}`)
-  return result.passed ? [] : result['virtual-hosts']
+  if (!result.passed) return result['virtual-hosts']
+  if (await nodeSupports(client, 'filteredVhostCheck')) {
+    const user = await session.whoami(client)
+    if (!session.canMonitor(user)) throw partialCheckError(user, 'give the user the monitoring tag.')
+  }
+  return []
+}
+
+const partialCheckError = ({name}: session.CurrentUser, remedy: string) =>
+  new ToolError(
+    `the result is unknown, because the broker checks only the virtual hosts in which user '${name}' has permissions: ${remedy}`,
+    'noPermission',
+  )
+
+/** Throws ToolError (77) if a check of the queues of all virtual hosts may have omitted some. */
+async function assertAllQueuesChecked(client: HttpClient): Promise<void> {
+  if (!(await nodeSupports(client, 'filteredQuorumChecks'))) return
+  const user = await session.whoami(client)
+  // Without the tag, a user cannot tell whether there are other virtual hosts.
+  if (!session.canMonitor(user))
+    throw partialCheckError(user, 'give the user the monitoring tag, and permissions in every virtual host.')
+  const hidden = (await listHiddenVhosts(client)).map((name) => `'${name}'`)
+  if (hidden.length === 0) return
+  const grant = `set_permissions -p VHOST USER '^$' '^$' '^$'`
+  const way = (await session.isExternal(client)) ? 'in its authorisation backend' : `even without rights: ${grant}`
+  throw partialCheckError(user, `give it permissions in ${formatList(hidden, 5)}, ${way}`)
 }
 
 /** Runs `GET /api/health/checks/certificate-expiration/{within}/{unit}` (since 3.8.10). */
 export const checkCertificates = (client: HttpClient, within: number | bigint, unit: string) =>
   fetchCheck(client, path`/certificate-expiration/${`${within}`}/${unit}`)
 
-/** Runs `GET /api/health/checks/node-is-quorum-critical` (since 3.8.10). */
-export const checkQuorum = (client: HttpClient) => fetchCheck(client, '/node-is-quorum-critical')
+/**
+ * Runs `GET /api/health/checks/node-is-quorum-critical` (since 3.8.10).
+ *
+ * @throws ToolError (77) if it passes, but the broker may have omitted a virtual host
+ */
+export async function checkQuorum(client: HttpClient): Promise<HealthCheckResult> {
+  const result = await fetchCheck(client, '/node-is-quorum-critical')
+  // A pass has a reason only on a single node, where no queue is checked.
+  if (result.passed && !result.reason) await assertAllQueuesChecked(client)
+  return result
+}
 
 /** Runs `GET /api/health/checks/node-is-mirror-sync-critical` (since 3.8.10, removed with mirroring in 4.0). */
 export const checkMirrors = (client: HttpClient) => fetchCheck(client, '/node-is-mirror-sync-critical')
@@ -156,12 +197,16 @@ export const checkClusterSize = (client: HttpClient) => fetchCheck(client, '/rea
 /**
  * Runs `GET /api/health/checks/quorum-queues-without-elected-leaders/vhost/{vhost}/pattern/{pattern}`, or
  * `…/all-vhosts/pattern/{pattern}` if `vhost` is omitted (since 4.1.0).
+ *
+ * @throws ToolError (77) if it passes for all virtual hosts, but the broker may have omitted one
  */
-export function checkLeaders(client: HttpClient, pattern: string, vhost?: string): Promise<HealthCheckResult> {
+export async function checkLeaders(client: HttpClient, pattern: string, vhost?: string): Promise<HealthCheckResult> {
   // A path segment cannot be empty, `.` or `..`, so such a pattern is wrapped in a non-capturing group.
   const segment = isAddressable(pattern) ? pattern : `(?:${pattern})`
   const suffix = vhost === undefined ? path`/all-vhosts/pattern/${segment}` : path`/vhost/${vhost}/pattern/${segment}`
-  return fetchCheck(client, `/quorum-queues-without-elected-leaders${suffix}`)
+  const result = await fetchCheck(client, `/quorum-queues-without-elected-leaders${suffix}`)
+  if (result.passed && vhost === undefined) await assertAllQueuesChecked(client)
+  return result
 }
 
 /**

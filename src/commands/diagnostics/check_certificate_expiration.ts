@@ -54,7 +54,7 @@ const formatCertificates = (listeners: readonly ExpiringListener[]): string =>
 
 const toCertificateMap = (expiring: ExpiringListener): Term => {
   const listener = {...expiring, ip_address: expiring.interface}
-  return atomMap([
+  const fields: [string, Term | undefined][] = [
     ['cacertfile', expiring.cacertfile],
     ['cacertfile_expires_on', toExpiryTerm(expiring.cacertfile_expires_on)],
     ['certfile', expiring.certfile],
@@ -64,7 +64,8 @@ const toCertificateMap = (expiring: ExpiringListener): Term => {
     ['port', expiring.port],
     ['protocol', atom(expiring.protocol)],
     ['purpose', describePurpose(listener)],
-  ])
+  ]
+  return atomMap(fields.filter((field): field is [string, Term] => field[1] !== undefined))
 }
 
 /** The API writes hours before 10 with one digit, rabbitmq-diagnostics with two. */

@@ -15,7 +15,8 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends CheckCom
     `<%= config.bin %> <%= command.id %> --across-all-vhosts '.*'`,
   ]
   static override guides = ['monitoring', 'quorum-queues']
-  static override access = 'the management tag'
+  static override access =
+    'the management tag; for --across-all-vhosts from 4.3.7 on the administrator tag, or the monitoring tag and access to all virtual hosts'
   static override args = {
     pattern: Args.string({required: true, description: 'Regular expression for the names of the queues to check'}),
   }

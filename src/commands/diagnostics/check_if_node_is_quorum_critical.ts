@@ -10,7 +10,8 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
   static override examples = ['<%= config.bin %> <%= command.id %> --silent']
   static override guides = ['quorum-queues', 'upgrade']
   static override limitation = 'the check fails for a node in maintenance mode, because such a node does not respond'
-  static override access = 'the management tag'
+  static override access =
+    'the management tag; from 4.3.7 on the administrator tag, or the monitoring tag and access to all virtual hosts'
 
   protected override async banner() {
     const subject = (await nodeSupports(this.client, 'cliChecksStreams')) ? 'queues/streams' : 'quorum queues'

@@ -7,7 +7,8 @@ export default class CheckVirtualHosts extends CheckCommand<typeof CheckVirtualH
   static override summary = 'Fail if a virtual host is down on the node'
   static override examples = ['<%= config.bin %> <%= command.id %> --silent']
   static override guides = ['monitoring', 'vhosts']
-  static override access = 'the management tag; the monitoring tag to check a node other than the serving node'
+  static override access =
+    'the management tag; the monitoring tag for a node other than the serving node, and from 4.3.9 and 4.4.2 on for any'
 
   protected override banner() {
     return `Checking if all vhosts are running on node ${this.flags.node} ...`

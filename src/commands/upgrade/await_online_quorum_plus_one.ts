@@ -9,6 +9,8 @@ export default class AwaitOnlineQuorumPlusOne extends WaitCommand<typeof AwaitOn
   static override section = 'Upgrade'
   static override guides = ['quorum-queues', 'upgrade']
   static override limitation = 'works only for the serving node'
+  static override access =
+    'the monitoring tag; from 4.3.7 on also access to all virtual hosts, or the administrator tag'
   static override defaultTimeout = 120
 
   /** Whether the output mentions only quorum queues, as that of rabbitmq-upgrade does up to 3.10. */

@@ -23,6 +23,17 @@ const message =
   '%{cacertfile: "/etc/ca.pem", cacertfile_expires_on: ["2027-01-02 19:05:00", "Certificate is not yet valid"], certfile: "/etc/cert.pem", certfile_expires_on: ["2026-01-02 09:05:00"], interface: "[::]", node: :rabbit@one, port: 5671, protocol: :"amqp/ssl", purpose: "AMQP 0-9-1 and AMQP 1.0 over TLS"}'
 
 describe('check_certificate_expiration', () => {
+  it('omits the files if the API does not name them, as from 4.3.7 on', async () => {
+    mockOverview('4.3.7')
+    get().reply(503, {
+      status: 'failed',
+      reason: 'Certificates expiring',
+      expired: [{...expired, certfile: undefined, cacertfile: undefined}],
+    })
+    const {exitCode, stderr} = await run('-q', ...argv)
+    expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: `${message.replace(/\w*certfile: "[^"]+", /g, '')}\n`})
+  })
+
   testHealthCheck({
     argv,
     banner: 'Checking certificate expiration for all certificates on node rabbit@one ...',
