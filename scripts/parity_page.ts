@@ -1,3 +1,4 @@
+import {matrixVersions, meetsMinVersion} from '../test/helpers/broker/versions.js'
 import type {ProjectResult, TestResult} from './test_results.js'
 
 /** An entry of `test/data/catalogue.json`. */
@@ -7,6 +8,10 @@ export interface CatalogueCommand {
   class: keyof typeof httpSupport
   versions: string[]
 }
+
+/** Whether a command is old enough for a version of the matrix to have it. The page omits newer ones. */
+export const isInMatrix = ({versions: [first = '']}: CatalogueCommand): boolean =>
+  meetsMinVersion(first, `${matrixVersions.at(-1)}.999`)
 
 /** The comparisons of one command on one version. */
 interface Summary {
@@ -110,7 +115,7 @@ export function parityPage(
     compared: 0,
     matching: 0,
   }))
-  const rows = catalogue.map((command) => {
+  const rows = catalogue.filter(isInMatrix).map((command) => {
     const summaries = columns.map((column) => {
       const summary = summarize(column.results, (argv) => findCommand(argv, catalogue) === command)
       column.compared += summary.compared

@@ -8,7 +8,8 @@ export default class ClearParameter extends ActionCommand<typeof ClearParameter>
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders federation-upstream eu']
   static override section = 'Parameters'
   static override guides = ['parameters']
-  static override access = 'the policymaker tag and access to the virtual host'
+  static override access =
+    'the policymaker tag and access to the virtual host; from 4.3.8 and 4.4.1 on the administrator tag for operator_policy and vhost-limits'
   static override verifyWith = 'list_parameters'
   static override args = {
     component_name: Args.string({required: true, description: 'Component, for example federation-upstream or shovel'}),

@@ -38,8 +38,7 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
   }
 
   protected override banner() {
-    const {cleartext_password: password} = this.args
-    return password === undefined ? 'Will hash provided password' : `Will hash password ${password}`
+    return 'Will hash the provided password ...'
   }
 
   protected override async work() {

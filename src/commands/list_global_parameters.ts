@@ -12,7 +12,8 @@ export default class ListGlobalParameters extends ListCommand<typeof ListGlobalP
   static override examples = ['<%= config.bin %> <%= command.id %> --json']
   static override section = 'Parameters'
   static override guides = ['parameters']
-  static override access = 'the policymaker tag'
+  static override access =
+    'the policymaker tag; from 4.3.8 and 4.4.1 on the administrator tag to see mqtt_default_vhosts and mqtt_port_to_vhost_mapping'
   static override columns = {...fields<Parameter>(fromAtoms)('name'), value: stringifiedColumn('value')}
 
   protected readonly listing = {subject: 'global runtime parameters'}

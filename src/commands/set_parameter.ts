@@ -4,6 +4,7 @@ import {jsonArg, parseJsonArgument} from '../cli/flags/json_argument.js'
 import {vhost} from '../cli/parser/flags.js'
 import * as parameters from '../client/api/parameters.js'
 import {suggestComponentPlugin, UnknownComponent} from '../client/broker_errors.js'
+import {redactForBanner} from '../lib/redact.js'
 
 export default class SetParameter extends ActionCommand<typeof SetParameter> {
   static override summary = 'Create or replace a runtime parameter of a component'
@@ -12,7 +13,8 @@ export default class SetParameter extends ActionCommand<typeof SetParameter> {
   ]
   static override section = 'Parameters'
   static override guides = ['parameters']
-  static override access = 'the policymaker tag and access to the virtual host'
+  static override access =
+    'the policymaker tag and access to the virtual host; from 4.3.8 and 4.4.1 on the administrator tag for operator_policy and vhost-limits'
   static override verifyWith = 'list_parameters'
   static override args = {
     component_name: Args.string({required: true, description: 'Component, for example federation-upstream or shovel'}),
@@ -23,7 +25,7 @@ export default class SetParameter extends ActionCommand<typeof SetParameter> {
 
   protected override banner() {
     const {component_name: component, name, value} = this.args
-    return `Setting runtime parameter "${name}" for component "${component}" to "${value}" in vhost "${this.flags.vhost}" ...`
+    return `Setting runtime parameter "${name}" for component "${component}" to "${redactForBanner(String(value))}" in vhost "${this.flags.vhost}" ...`
   }
 
   protected override async perform() {

@@ -63,6 +63,10 @@ export function redactSecrets(text: string, name = '', replacer = defaultReplace
   return redacted.replace(/[^\s"'<>?&;,]+/g, (part) => redactAssignment(part, replacer))
 }
 
+/** Like `redactSecrets`, but removes the userinfo and the query of each URL, as the banners of rabbitmqctl 4.3.7 do. */
+export const redactForBanner = (text: string): string =>
+  redactSecrets(text).replace(/:\/\/[^\s"]*/g, (url) => url.replace(/\?.*/, '').replace(/^:\/\/[^/#]*@/, '://'))
+
 /** The `name` argument that a `SecretReplacer` receives when the secret is the credentials before the `@` of a URL. */
 export const userinfoSecretName = 'user:password'
 

@@ -15,6 +15,7 @@ const featuresByArgument: Partial<Record<string, Partial<Record<string, FeatureN
 /** Lists the version-dependent RabbitMQ features, such as `streams`, that a queue with these arguments needs. */
 export function listQueueFeatures(args: JsonObject): FeatureName[] {
   const names = Object.entries(args).flatMap(([name, value]) => featuresByArgument[name]?.[String(value)] ?? [])
+  if (args['x-stream-initial-offset']) names.push('streamInitialOffset')
   return args['x-queue-type'] === 'quorum' && 'x-message-ttl' in args ? [...names, 'quorumMessageTtl'] : names
 }
 

@@ -38,11 +38,10 @@ describe('hash_password', () => {
     expect(hashes[0]?.stdout).not.toBe(hashes[1]?.stdout)
   })
 
-  it('prints the banner of rabbitmqctl, except in quiet mode', async () => {
-    const {stdout} = await run('hash_password', 'x')
-    expect(stdout).toMatch(/^Will hash password x\n[\w+/]+=*\n$/)
-    expect(await run('hash_password', 'x', '--dry-run')).toMatchObject({stdout: 'Will hash password x\n'})
-    expect(await run('hash_password', '--dry-run')).toMatchObject({stdout: 'Will hash provided password\n'})
+  it('prints a banner without the password, except in quiet mode', async () => {
+    const {stdout} = await run('hash_password', 's3cret')
+    expect(stdout).toMatch(/^Will hash the provided password \.{3}\n[\w+/]+=*\n$/)
+    expect(await run('hash_password', '--dry-run')).toMatchObject({stdout: 'Will hash the provided password ...\n'})
     expect(await run('-s', 'hash_password', 'x', '--dry-run')).toMatchObject({stdout: ''})
   })
 

@@ -8,6 +8,15 @@ const put = () => management().put('/api/global-parameters/region', {value: 'eu'
 const argv = ['set_global_parameter', 'region', '"eu"']
 
 describe('set_global_parameter', () => {
+  it("prints the broker's reason for a rejection, as rabbitmqctl does", async () => {
+    const reason = 'global parameter name exceeds the maximum length of 1024 bytes'
+    management().put('/api/global-parameters/n').reply(400, {error: 'bad_request', reason})
+    expect(await run('-q', 'set_global_parameter', 'n', '1')).toMatchObject({
+      exitCode: 69,
+      stderr: `Error:\n${reason}\n`,
+    })
+  })
+
   testAction({
     argv,
     banner: 'Setting global runtime parameter "region" to ""eu"" ...',

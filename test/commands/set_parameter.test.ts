@@ -19,6 +19,20 @@ describe('set_parameter', () => {
     })
   }
 
+  it.each([
+    ['{"uri":"amqp://u:s3cret@h/v?password=hunter2&x=1"}', '{"uri":"amqp://h/v"}'],
+    ['{"uri":["amqp://u:s3cret@a","amqp://u:s3c@ret@b"]}', '{"uri":["amqp://a","amqp://b"]}'],
+    ['{"uri":"amqp://u:s3cret/?x@h"}', '{"uri":"amqp://h"}'],
+    ['{"uri":"amqp:\\/\\/u:s3cret@h"}', '{"uri":"amqp://h"}'],
+    ['{"password":"s3cret"}', '{"password":"****"}'],
+    ['{"uri":"amqp://","owner":"a@b?"}', '{"uri":"amqp://","owner":"a@b?"}'],
+  ])('sends %s, and shows it as %s, as set_global_parameter does', async (value, shown) => {
+    const body = {value: JSON.parse(value)}
+    management().put('/api/parameters/c/%2F/n', body).reply(201).put('/api/global-parameters/n', body).reply(201)
+    expect((await run('set_parameter', 'c', 'n', value)).stdout).toContain(` to "${shown}" in`)
+    expect((await run('set_global_parameter', 'n', value)).stdout).toContain(` to "${shown}" ...`)
+  })
+
   it('encodes special characters in names', async () => {
     const {name, segment} = specialChars
     management().put(`/api/parameters/${segment}/${segment}/${segment}`, {value: 1}).reply(201)

@@ -129,6 +129,8 @@ export const nodeCommands: Record<string, NodeCommand> = {
     ],
   },
   shutdown: {validArgs: '--no-wait', invalidCases: [invalidFlag('--bogus', '--bogus', '')]},
+  sole_connection_force_delete: {validArgs: '-p orders app-1', invalidCases: [tooFewArgs('')]},
+  sole_connection_status: {},
   start_app: {},
   stop: {invalidCases: [invalidFlag('--idempotent --wait', '--wait', '')]},
   stop_app: {},

@@ -37,6 +37,10 @@ export default class AddSuperStream extends ActionCommand<typeof AddSuperStream>
     ),
     'leader-locator': stringFlag('<leader-locator>', 'Where to place the leaders: client-local or balanced'),
     'initial-cluster-size': integerFlag('<initial-cluster-size>', 'Number of replicas of each partition'),
+    'stream-initial-offset': integerFlag(
+      '<stream-initial-offset>',
+      'Offset of the first message of each partition (RabbitMQ 4.4 and later)',
+    ),
   }
   static override errorTexts = {
     // rabbitmqctl crashes in this case.

@@ -1,5 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
+import {FakeBroker} from '../../helpers/fake_broker.js'
 import {management, mockOverview, mockWhoami, notFound, specialChars} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
@@ -104,6 +105,16 @@ describe('add_super_stream', () => {
     })
   }
 
+  it.each([
+    ['4.4.2', 0, 7],
+    ['4.3.6', 69, undefined],
+  ])('with an initial offset on %s, exits with %i', async (version, exitCode, offset) => {
+    const broker = new FakeBroker(version)
+    const options = ['--partitions', '1', '--stream-initial-offset', '7']
+    expect(await run('streams', 'add_super_stream', 'ss', ...options)).toMatchObject({exitCode})
+    expect(broker.queues.get('ss-0')?.arguments['x-stream-initial-offset']).toBe(offset)
+  })
+
   it('changes nothing if an exchange has the name', async () => {
     mockOverview()
     management().get(exchange).query(columns).reply(200, {})
@@ -169,6 +180,7 @@ describe('add_super_stream', () => {
     [['--max-age', '10m'], 'Invalid value for --max-age'],
     [['--leader-locator', 'nosuch'], 'Invalid value for --leader-locator'],
     [['--initial-cluster-size', '0'], 'Invalid value for --initial-cluster-size'],
+    [['--stream-initial-offset', '-1'], 'Invalid value for --stream-initial-offset'],
   ] as const) {
     it(`refuses ${options.join(' ')}`, async () => {
       const {exitCode, stdout, stderr} = await run(...argv, ...options)

@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest'
 import {commandsPage} from '../../../scripts/commands_page.js'
 import {compatibilityPage} from '../../../scripts/compatibility_page.js'
 import {dataSourcesPage} from '../../../scripts/data_sources_page.js'
-import {type CatalogueCommand, httpSupport} from '../../../scripts/parity_page.js'
+import {type CatalogueCommand, httpSupport, isInMatrix} from '../../../scripts/parity_page.js'
 import {schemaFile} from '../../../scripts/schema_file.js'
 import {root} from '../../helpers/paths.js'
 import {manifest} from '../../helpers/sources.js'
@@ -29,7 +29,7 @@ describe('npm run docs', () => {
     const catalogue: CatalogueCommand[] = JSON.parse(readFileSync(join(root, 'test/data/catalogue.json'), 'utf8'))
     const rows = readDoc('internals/parity.md').matchAll(/^\| `(\w+)` \| [a-z, ]+ \| (\w+) \|/gm)
     expect([...rows].map(([, name, support]) => [name, support])).toEqual(
-      catalogue.map((command) => [command.name, httpSupport[command.class]]),
+      catalogue.filter(isInMatrix).map((command) => [command.name, httpSupport[command.class]]),
     )
   })
 

@@ -33,6 +33,7 @@ export interface StreamOptions {
   'stream-max-segment-size-bytes'?: string | undefined
   'leader-locator'?: string | undefined
   'initial-cluster-size'?: number | undefined
+  'stream-initial-offset'?: number | undefined
 }
 
 /** Validates the flags, and throws a UsageError (64) with the message of rabbitmq-streams. */
@@ -52,6 +53,11 @@ export function assertValidStreamOptions(options: StreamOptions): void {
     throw new UsageError('Invalid value for --leader-locator, valid values are client-local, balanced.')
   if (clusterSize !== undefined && clusterSize < 1)
     throw new UsageError('Invalid value for --initial-cluster-size, the value must be positive.')
+  const offset = options['stream-initial-offset'] ?? 0
+  if (offset < 0 || !Number.isSafeInteger(offset))
+    throw new UsageError(
+      `Invalid value for --stream-initial-offset, the value must be between 0 and ${Number.MAX_SAFE_INTEGER}.`,
+    )
 }
 
 /** Returns the queue arguments of each partition of a super stream, with the defaults of a RabbitMQ version. */
@@ -60,6 +66,7 @@ export function toStreamArguments(options: StreamOptions, version: string): Reco
   const isBalanced = supports(version, 'balancedStreamLeaders')
   const {'max-length-bytes': maxLength, 'max-age': maxAge, 'stream-max-segment-size-bytes': segmentSize} = options
   const {'leader-locator': locator = isBalanced ? 'balanced' : undefined, 'initial-cluster-size': clusterSize} = options
+  const {'stream-initial-offset': offset} = options
   return {
     'x-queue-type': 'stream',
     ...(maxLength !== undefined && {'x-max-length-bytes': parseSize(maxLength, isDecimal) ?? 0}),
@@ -67,6 +74,7 @@ export function toStreamArguments(options: StreamOptions, version: string): Reco
     ...(segmentSize !== undefined && {'x-stream-max-segment-size-bytes': parseSize(segmentSize, isDecimal) ?? 0}),
     ...(locator !== undefined && {'x-queue-leader-locator': locator}),
     ...(clusterSize !== undefined && {'x-initial-cluster-size': clusterSize}),
+    ...(offset !== undefined && {'x-stream-initial-offset': offset}),
   }
 }
 

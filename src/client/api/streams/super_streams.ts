@@ -1,5 +1,6 @@
 import {HttpError, ToolError} from '../../../lib/errors.js'
 import {supports} from '../../../model/capabilities.js'
+import {listQueueFeatures} from '../../../model/required_features.js'
 import type {Binding, Exchange} from '../../../model/topology.js'
 import {ignoreNotFound, SuperStreamRefused} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
@@ -46,10 +47,10 @@ export async function create(
   options: StreamOptions,
 ): Promise<void> {
   for (const objectName of [name, ...partitions.map((partition) => partition.name)]) assertNoNewline(objectName)
-  await assertSupported(client, ['streams'])
   const {rabbitmq_version: version} = await client.getServingNode()
   const useLegacyQuotes = !supports(version, 'cliSigils')
   const args = toStreamArguments(options, version)
+  await assertSupported(client, listQueueFeatures(args))
   const exchangePath = path`/exchanges/${vhost}/${name}`
   const streamPaths = partitions.map((partition) => path`/queues/${vhost}/${partition.name}`)
   const alreadyExistsError = (description: string) =>

@@ -117,7 +117,7 @@ describe.skipIf(process.platform === 'win32')('--via-always', () => {
 
   it('runs commands that need no broker on this machine', async () => {
     const {stdout, exitCode} = await runViaShared(['hash_password', 'x'], {RMQCTL_VIA: recorder, ...always})
-    expect({stdout, exitCode}).toEqual({stdout: expect.stringMatching(/^Will hash password/), exitCode: 0})
+    expect({stdout, exitCode}).toEqual({stdout: expect.stringMatching(/^Will hash the provided password/), exitCode: 0})
   })
 })
 
