@@ -4,6 +4,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {formatMessageSummary} from '../cli/views/message_summary.js'
 import {concatPayloads, formatMessage, toMessageRow, truncatePayload, warnOfRequeues} from '../cli/views/messages.js'
+import {countCutOff} from '../client/api/messages/fetch_limits.js'
 import type * as messages from '../client/api/messages/index.js'
 import {createNullHeaderWarner} from '../client/api/messages/losses.js'
 import * as queues from '../client/api/queues/index.js'
@@ -19,7 +20,7 @@ import {BackupFile} from '../operations/messages/backup/backup_file.js'
 import {createLossError} from '../operations/messages/backup/exceeded_messages.js'
 import {lookAtMessages} from '../operations/messages/backup/look.js'
 import {assertHarmless, type Cap, createRefusal, findCap} from '../operations/messages/backup/read_checks.js'
-import {assertExactCopy, assertNoneDelayed} from '../operations/messages/backup/result_checks.js'
+import {assertExactCopy, assertNoneCutOff, assertNoneDelayed} from '../operations/messages/backup/result_checks.js'
 import {describeDeadLettering} from '../operations/messages/move/delivery_limit.js'
 import {Origins} from '../operations/messages/move/origins.js'
 import {distinctiveBytes} from '../operations/messages/move/sample.js'
@@ -59,7 +60,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     differs:
       'Refused, because the queue would be reordered or blocked, could lose messages, or has consumers or AMQP 1.0 clients during a backup',
     partial:
-      'A message has left the queue at its delivery limit, the head of the queue has changed during a removal, delayed messages remain, or the file cannot restore a message exactly',
+      'A message has left the queue at its delivery limit, the head of the queue has changed during a removal, the broker has cut its reply short, delayed messages remain, or the file cannot restore a message exactly',
   }
   static override verifyWith = 'list_queues'
   static override args = {queue: Args.string({required: true, description: 'Name of the queue to read'})}
@@ -200,7 +201,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
 
   /** Prints messages that stay in the queue, and returns their number. */
   async #inspect(reading: Reading): Promise<number> {
-    const {queue, plan, cap} = reading
+    const {queue, plan, cap, count} = reading
     const {summary, 'allow-data-loss': isLossAllowed} = this.flags
     const truncate = summary ? distinctiveBytes : this.flags.truncate
     const state = summary && (await loadVhost(this.client, queue.vhost, {queues: 'all', exchanges: 'all'}))
@@ -208,7 +209,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     const {received, lostCount} = look
     warnOfRequeues(this.io, queue.name, plan, look.counted)
     // The length of the queue was stale.
-    if (cap && received.at(-1)?.message_count && lostCount === 0)
+    if (cap && received.length >= count && received.at(-1)?.message_count && lostCount === 0)
       throw createRefusal(cap.reason, 'nothing was shown or saved')
     if (state)
       await this.printer.printResult(formatMessageSummary(queue.name, received, new Origins(state, queue.name)))
@@ -216,9 +217,10 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       await this.#printMessages(
         received.map((each) => (truncate === undefined ? each : truncatePayload(each, truncate))),
       )
-    if (isLossAllowed) return received.length
-    if (lostCount > 0) throw createLossError(queue.name, lostCount)
-    if (this.#file) await assertExactCopy(this.client, queue.vhost, this.#file.path, received)
+    if (lostCount > 0 && !isLossAllowed) throw createLossError(queue.name, lostCount)
+    // Without --count, a summary is content with any number.
+    assertNoneCutOff(queue.name, received.length, await countCutOff(this.client, received, this.flags.count))
+    if (this.#file && !isLossAllowed) await assertExactCopy(this.client, queue.vhost, this.#file.path, received)
     return received.length
   }
 
@@ -264,7 +266,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   /** Removes or rejects messages, and returns their number. */
   async #drain(client: HttpClient, ackMode: 'remove' | 'reject', {cap, ...reading}: Reading): Promise<number> {
     const isLossAllowed = this.flags['allow-data-loss']
-    const {removed, remainingCount} = await backUpMessages(client, this.context, {
+    const {removed, remainingCount, cutOffCount} = await backUpMessages(client, this.context, {
       ...reading,
       ackMode,
       isChunked: this.#isChunked,
@@ -275,6 +277,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     })
     if (this.#file) this.#file.remainingCount = remainingCount
     if (this.#printedCount === 0 && (this.printer.isObjectFormat || this.#isText)) await this.#printMessages([])
+    assertNoneCutOff(reading.queue.name, removed, cutOffCount)
     if (cap && remainingCount)
       throw new ToolError(
         `${pluralize(remainingCount, 'more message was', 'more messages were')} not fetched: ${cap.reason}`,

@@ -405,6 +405,8 @@ const capabilities = {
   filteredVhostCheck: {since: ['4.3.9', '4.4.2'], source: 'rabbit_mgmt_wm_health_check_virtual_hosts.erl'},
   /** The default of `channel_max` is 256 instead of 2,047. */
   smallDefaultChannelMax: {since: '4.4.1', source: 'deps/rabbit/Makefile'},
+  /** A fetch has at most 1,000 messages, and ends without notice after 64 MiB of payloads. Both limits are configurable. */
+  fetchLimits: {since: ['4.3.8', '4.4.1'], source: 'rabbit_mgmt_wm_queue_get.erl'},
 
   /** `cluster_status` shows CPU cores. */
   cliCpuCores: {since: ['3.10.18', '3.11.9'], source: 'deps/rabbitmq_cli'},

@@ -65,6 +65,8 @@ export class FakeBroker {
   readonly consumedQueues = new Set<string>()
   /** The method and path of each request, without `/api`, the virtual host and the query: `DELETE /queues/orders`. */
   readonly requests: string[] = []
+  /** The limits of one fetch, as 4.3.8 and 4.4.1 have them. Unlimited by default. */
+  readonly fetchLimits = {messages: Number.POSITIVE_INFINITY, bytes: Number.POSITIVE_INFINITY}
   readonly #policyLists = new Map<string, NamedPolicy[]>()
   readonly #hooks: [RegExp, Hook][] = []
 
@@ -370,7 +372,16 @@ export class FakeBroker {
   #getMessages(name: string, {count, ackmode}: Fields): Reply {
     const queue = this.queues.get(name)
     if (!queue) return [404, notFound]
-    const result = queue.messages.slice(0, Number(count)).map(
+    const limits = this.fetchLimits
+    const reason = `Invalid count value: ${count}. It must be an integer between 1 and ${limits.messages}`
+    if (Number(count) > limits.messages) return [400, {error: 'bad_request', reason}]
+    let bytes = 0
+    const fetched = queue.messages.slice(0, Number(count)).filter(({payload}) => {
+      const hasRoom = bytes < limits.bytes
+      bytes += payload.length
+      return hasRoom
+    })
+    const result = fetched.map(
       ({payload, headers, properties, routingKey = name}, index): Omit<ReceivedMessage, 'queue'> => ({
         ...{
           exchange: '',

@@ -1,4 +1,5 @@
 import {open, rm} from 'node:fs/promises'
+import {countCutOff, describeCutOff, fetchWithinLimit} from '../../client/api/messages/fetch_limits.js'
 import {type ReceivedMessage, UnreadableMessages} from '../../client/api/messages/index.js'
 import {assertSupported} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
@@ -54,15 +55,29 @@ export async function getMessages(session: AdminSession, args: readonly string[]
   const ackMode = isRequeued ? 'keep' : ackmode === 'ack_requeue_false' ? 'remove' : 'reject'
   const explain = (error: unknown) => Promise.reject(UnreadableMessages.from(error, queue, Number(count), ackMode))
   let droppedLines: string | undefined
+  let cutOffCount = 0
+  const removed: JsonObject[] = []
+  const fetchBatch = async (client: HttpClient) => {
+    // 3.6 reads `requeue`, and later versions `ackmode`. The broker judges a count that is not an integer.
+    const post = (size: number) =>
+      client.postAndRead(path, {...body, ...(size < Number(count) && {count: size}), requeue: isRequeued})
+    const wanted = Number(count) - removed.length
+    const {value, source} = await fetchWithinLimit(client, wanted, post).catch(explain)
+    const fetched = validateList<JsonObject>(value, {}, source)
+    if (!isRequeued) for (const message of fetched) removed.push(message)
+    cutOffCount = await countCutOff(client, fetched, wanted)
+    return fetched
+  }
+  const removeAll = async (client: HttpClient) => {
+    do await fetchBatch(client)
+    while (cutOffCount > 0)
+    return removed
+  }
   const fetchMessages = async () => {
     return session.send(path, async (client) => {
       if (ackMode === 'reject') await assertSupported(client, ['messageRejection'])
-      const request = async () => {
-        // 3.6 reads `requeue`, and later versions `ackmode`.
-        const {value, source} = await client.postAndRead(path, {...body, requeue: isRequeued}).catch(explain)
-        return validateList<JsonObject>(value, {}, source)
-      }
-      if (!isRequeued) return request()
+      if (!isRequeued) return removeAll(client)
+      const request = () => fetchBatch(client)
       const {plan, messages} = await peekRegardless(client, context, {vhost: String(body.vhost), name: queue}, request)
       // A rejection counts as a delivery on every version.
       const uncounted = ackmode === 'reject_requeue_true' ? 0 : plan.uncounted
@@ -77,8 +92,9 @@ export async function getMessages(session: AdminSession, args: readonly string[]
     context.io.print(await formatAdminList(messages, format, {...settings, columns}))
   }
   if (isRequeued) await printMessages(fetchMessages)
-  else await withRecoveryFile(context, queue, fetchMessages, printMessages)
+  else await withRecoveryFile(context, {queue, removed}, fetchMessages, printMessages)
   if (droppedLines) throw new AdminCommandError(`Not all messages have returned to '${queue}'.`)
+  if (cutOffCount > 0) throw new AdminCommandError(`The list is incomplete: ${describeCutOff(cutOffCount, queue)}.`)
 }
 
 /** If the policy that raises the delivery limit cannot be set, this peeks anyway, as rabbitmqadmin v1 does. */
@@ -107,19 +123,25 @@ const withQueue = (messages: readonly JsonObject[], queue: string) =>
 
 type FetchMessages = () => Promise<JsonObject[]>
 
+interface Removal {
+  queue: string
+  /** Grows with each reply, so that a request that fails does not lose the messages of the earlier ones. */
+  removed: readonly JsonObject[]
+}
+
 /**
  * Saves the removed messages to a recovery file if printing fails or is interrupted. Unlike `get_messages`, this reads
  * and removes them in one request, so that two scripts that share a queue never get the same message.
  */
 async function withRecoveryFile(
   context: Context,
-  queue: string,
+  removal: Removal,
   fetchMessages: FetchMessages,
   printMessages: (fetchMessages: FetchMessages) => Promise<void>,
 ): Promise<void> {
   let removalRequest: Promise<JsonObject[]> | undefined
   let pendingSave: Promise<void> | undefined
-  const save = () => (pendingSave ??= saveRemovedMessages(context.io, queue, removalRequest))
+  const save = () => (pendingSave ??= saveRemovedMessages(context.io, removal, removalRequest))
   const removeHook = context.shutdown.addHook(save)
   try {
     await printMessages(() => (removalRequest = fetchMessages()))
@@ -134,10 +156,14 @@ async function withRecoveryFile(
   }
 }
 
-async function saveRemovedMessages(io: Io, queue: string, removalRequest?: Promise<JsonObject[]>): Promise<void> {
-  const messages = (await removalRequest?.catch(() => undefined)) ?? []
+async function saveRemovedMessages(
+  io: Io,
+  {queue, removed}: Removal,
+  removalRequest?: Promise<unknown>,
+): Promise<void> {
+  await removalRequest?.catch(() => undefined)
   const recoveryBuffer = new RecoveryBuffer()
-  recoveryBuffer.add(withQueue(messages, queue))
+  recoveryBuffer.add(withQueue(removed, queue))
   const saved = await recoveryBuffer.writeToFile()
   if (!saved) return
   const {count, file, lines} = saved

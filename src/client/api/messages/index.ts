@@ -15,6 +15,7 @@ import {assertAvailable, listUnavailable} from '../queues/unavailable.js'
 import * as session from '../session/index.js'
 import {assertSupported} from '../versions.js'
 import * as vhosts from '../vhosts/index.js'
+import {fetchWithinLimit} from './fetch_limits.js'
 
 /** The properties of a message by their AMQP names, including its headers. */
 export type MessageProperties = JsonObject & {headers?: JsonObject}
@@ -156,7 +157,8 @@ export class UnreadableMessages extends HttpError {
 }
 
 /**
- * Fetches messages from the head of a queue: `POST /api/queues/{vhost}/{name}/get`.
+ * Fetches messages from the head of a queue: `POST /api/queues/{vhost}/{name}/get`. A short reply need not be the end of the
+ * queue: see `countCutOff`.
  *
  * @param truncate the maximum number of bytes of each payload; unlimited by default
  * @throws ToolError (65) if the queue does not exist, (69) for a stream
@@ -172,12 +174,14 @@ export async function get(
   if (ackMode === 'reject') await assertSupported(client, ['messageRejection'])
   // 3.6 reads `requeue`, and later versions `ackmode`.
   const disposition = {ackmode: apiAckModes[ackMode], requeue: ackMode === 'keep'}
-  const body = {count, ...disposition, encoding: 'auto', ...(truncate !== undefined && {truncate})}
+  const body = {...disposition, encoding: 'auto', ...(truncate !== undefined && {truncate})}
   const requestPath = path`/queues/${vhost}/${name}/get`
+  const fetch = (size: number) =>
+    ackMode === 'keep'
+      ? client.postReadOnly(requestPath, {count: size, ...body})
+      : client.postAndRead(requestPath, {count: size, ...body})
   try {
-    const {value, source} = await (ackMode === 'keep'
-      ? client.postReadOnly(requestPath, body)
-      : client.postAndRead(requestPath, body))
+    const {value, source} = await fetchWithinLimit(client, count, fetch)
     if (value === undefined) return []
     const messages = validateList<ReceivedMessage>(value, {payload: 'string', payload_encoding: 'string'}, source)
     return messages.map((message) => ({...message, queue: name}))

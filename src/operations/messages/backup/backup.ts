@@ -31,7 +31,7 @@ export async function backUpMessages(
   client: HttpClient,
   context: Context,
   {queue, print, file, isBackup, ...options}: BackupOptions,
-): Promise<Pick<Drain, 'removed' | 'remainingCount'>> {
+): Promise<Pick<Drain, 'removed' | 'remainingCount' | 'cutOffCount'>> {
   const {io, shutdown} = context
   const {vhost, name} = queue
   const drain = new Drain(client, {

@@ -1,3 +1,4 @@
+import {countCutOff} from '../../../client/api/messages/fetch_limits.js'
 import * as messages from '../../../client/api/messages/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {AlreadyReported, HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
@@ -55,6 +56,8 @@ export class Drain {
   removed = 0
   /** The number of messages that were ready in the queue after the last removal; `undefined` if that found none. */
   remainingCount: number | undefined
+  /** How many wanted messages the broker's limits have kept out of an output that is not chunked. */
+  cutOffCount = 0
   /** The number of messages that were saved but not removed, for example because another consumer took them first. */
   missedCount = 0
   /** How many of the `removed` messages the queue has dropped or dead-lettered, because a peek exceeded its limit. */
@@ -111,6 +114,7 @@ export class Drain {
         continue
       }
       const removed = await this.#saveAndRemove(peeked, chunkSize)
+      if (!isChunked) this.cutOffCount = await countCutOff(this.#client, removed, removed.length + this.#wantedCount)
       if (removed.length === 0 || !isChunked) break
       chunkSize = Math.min(nextChunkSize(chunkSize, removed), maxChunkSize)
     }
@@ -123,7 +127,8 @@ export class Drain {
     if (peeked) await this.#save(peeked.chunk)
     if (this.#interruption) throw this.#interruption
     const size = peeked?.chunk.length ?? Math.min(chunkSize, this.#wantedCount)
-    const removed = size > 0 ? await this.#remove(size).finally(() => this.#save([])) : []
+    const remove = () => (peeked ? this.#removeSaved(size) : this.#remove(size))
+    const removed = size > 0 ? await remove().finally(() => this.#save([])) : []
     if (this.missedCount > 0) {
       if (!isLossAllowed)
         throw this.#addProgressToError(new ToolError(describeMissed(name, this.missedCount), 'partial'))
@@ -212,6 +217,14 @@ export class Drain {
     for (const {fingerprint} of upcoming) increment(this.#pendingRemoval, fingerprint)
     if (this.#options.savesToFile) this.recoveryBuffer.clear()
     else this.recoveryBuffer.trim()
+  }
+
+  /** The saved messages may have come from several peeks, and so exceed the broker's limits for one request. */
+  async #removeSaved(count: number): Promise<Received[]> {
+    const removed = await this.#remove(count)
+    if ((await countCutOff(this.#client, removed, count)) === 0) return removed
+    if (this.#interruption) throw this.#interruption
+    return [...removed, ...(await this.#removeSaved(count - removed.length))]
   }
 
   async #remove(count: number): Promise<Received[]> {

@@ -1,3 +1,4 @@
+import {describeCutOff} from '../../../client/api/messages/fetch_limits.js'
 import type {ReceivedMessage} from '../../../client/api/messages/index.js'
 import {findRestoreBlocker} from '../../../client/api/messages/losses.js'
 import type {HttpClient} from '../../../client/http/client.js'
@@ -38,6 +39,17 @@ async function findInexactness(
   return saved.length > 0 && (await hasAmqp10Clients(client, vhost)) ? describeAmqp10Loss(vhost) : undefined
 }
 
+/** Checks that the broker's limits have not ended a read in one request; see `countCutOff`. @throws ToolError (3) */
+export function assertNoneCutOff(name: string, fetchedCount: number, cutOffCount: number): void {
+  if (cutOffCount === 0) return
+  throw new ToolError(
+    `${describeFetched(fetchedCount)}, but ${describeCutOff(cutOffCount, name)}. To get them all, take them out with --remove --output-file, which works in batches.`,
+    'partial',
+  )
+}
+
+const describeFetched = (count: number): string => `${pluralize(count, 'message was', 'messages were')} fetched`
+
 /**
  * Checks that a read which has run out of ready messages has left no delayed ones behind. Waits for a tick.
  *
@@ -47,7 +59,7 @@ export async function assertNoneDelayed(client: HttpClient, queue: ResourceRef, 
   const delayed = await describeDelayed(client, queue, await fetchFreshDepth(client, queue))
   if (delayed)
     throw new ToolError(
-      `${pluralize(fetchedCount, 'message was', 'messages were')} fetched, but ${delayed}, and will remain in '${queue.name}'. Run the command again after the delay.`,
+      `${describeFetched(fetchedCount)}, but ${delayed}, and will remain in '${queue.name}'. Run the command again after the delay.`,
       'partial',
     )
 }

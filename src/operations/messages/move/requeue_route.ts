@@ -106,23 +106,25 @@ export class RequeueRoute extends StagedRoute {
     const found = new Map<string, Origin>()
     for (let offset = 0; offset < count;) {
       const size = Math.min(offset + 1, maxPageSize)
-      for (const origin of await this.#readPage(size)) if (origin) found.set(toCanonicalJson(origin.headers), origin)
-      offset += size
+      const page = await this.#readPage(size)
+      for (const origin of page.origins) if (origin) found.set(toCanonicalJson(origin.headers), origin)
+      if (page.count === 0) break
+      offset += page.count
     }
     return [...found].flatMap(([headers, origin]) => (this.#boundHeaders.has(headers) ? [] : origin))
   }
 
-  async #readPage(count: number): Promise<(Origin | undefined)[]> {
+  async #readPage(count: number): Promise<{count: number; origins: (Origin | undefined)[]}> {
     const {origins} = this.#options
     const page = await messages
       .get(this.#client, this.#copies, {count, ackMode: 'remove', truncate: 0})
       .catch(ignoreError(messages.UnreadableMessages))
       .catch(ignoreError(TooLarge))
-    if (page) return page.map((message) => origins.find(getProperties(message).headers ?? {}))
+    if (page) return {count: page.length, origins: page.map((each) => origins.find(getProperties(each).headers ?? {}))}
     this.#client.warn(
       'the API cannot show the headers of some messages, for example because a property is not UTF-8, so their origin may not be found.',
     )
-    return mapConcurrently(origins.deadLettering, (queue) => this.#predictDeadLetter(queue))
+    return {count, origins: await mapConcurrently(origins.deadLettering, (queue) => this.#predictDeadLetter(queue))}
   }
 
   /**
