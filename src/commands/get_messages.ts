@@ -158,10 +158,11 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       const reading = {queue, plan, peek, count, cap}
       return ackMode === 'keep' ? this.#inspect(reading) : this.#drain(client, ackMode, reading)
     })
+    if (queue.type !== 'quorum' || fetchedCount >= this.flags.count || this.flags.summary) return
     // A look that delays messages itself has fetched them.
-    const needsAll = ackMode !== 'keep' || (this.#file && !findPeekDelay(plan, count))
-    if (plan.hasRetryDelay && needsAll && fetchedCount < this.flags.count)
-      await assertNoneDelayed(this.client, queue, fetchedCount)
+    if (ackMode === 'keep' && findPeekDelay(plan, count)) return
+    const isExact = this.#isBackup || (ackMode !== 'keep' && plan.hasRetryDelay === true)
+    await assertNoneDelayed(this.client, queue, fetchedCount, isExact)
   }
 
   async #plan(queue: queues.Queue): Promise<Pick<Reading, 'plan' | 'cap' | 'count'>> {

@@ -140,8 +140,9 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
       }
       const result = await move()
       const summary = await summarizeMove(client, {result, source, cancellation, destination})
-      const shortfall = findShortfall(source, backlog, filter !== undefined && ready > 0 && result.total === 0)
-      if (summary && shortfall)
+      const isMismatch = filter !== undefined && ready > 0 && result.total === 0
+      const shortfall = summary && (await findShortfall(client, source, backlog, isMismatch))
+      if (shortfall)
         throw new ToolError(`${summary}, ${result.moved > 0 ? 'but' : 'because'} ${shortfall.message}`, 'partial')
       return summary
     })

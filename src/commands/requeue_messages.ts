@@ -117,7 +117,7 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
       if (!result.wasDisrupted) await this.printer.printResult(formatRequeueResult(source, outcome, isLimited))
       if ((await summarizeMove(client, {result, source, cancellation})) === undefined) return undefined
       if (unmatched > 0) return createRemainderError(client, source, outcome)
-      return findShortfall(source, backlog, filter !== undefined && total > 0 && requeued.size === 0)
+      return findShortfall(client, source, backlog, filter !== undefined && total > 0 && requeued.size === 0)
     })
   }
 

@@ -66,9 +66,7 @@ describe.concurrent('delayed retry', {timeout: 180_000}, () => {
     await addDelayed(vhost)
     expect(await rmqctl('move_messages', 'jobs', 'other')).toMatchObject({
       exitCode: 3,
-      stderr: expect.stringContaining(
-        "2 messages moved, but 3 messages are delayed for a retry, and will remain in 'jobs'",
-      ),
+      stderr: expect.stringContaining("2 messages moved, but 3 messages are delayed, and will remain in 'jobs'"),
     })
     expect(await drainQueue(broker, vhost, 'other')).toEqual(['3', '4'])
     await awaitCounts(vhost, 0, 3)
@@ -108,7 +106,7 @@ describe.concurrent('delayed retry', {timeout: 180_000}, () => {
   it('a replacement is rolled back while messages are delayed', async ({isolatedVhost: {vhost}, expect}) => {
     await addDelayed(vhost)
     const {exitCode, stdout, stderr} = await replaceJobs(vhost)
-    expect([exitCode, stdout + stderr]).toEqual([2, expect.stringContaining('3 messages are delayed for a retry')])
+    expect([exitCode, stdout + stderr]).toEqual([2, expect.stringContaining('3 messages are delayed')])
     expect(await drainQueue(broker, vhost, 'jobs')).toEqual(['3', '4'])
     await awaitCounts(vhost, 0, 3)
   })

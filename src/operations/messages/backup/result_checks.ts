@@ -1,12 +1,13 @@
 import {describeCutOff} from '../../../client/api/messages/fetch_limits.js'
 import type {ReceivedMessage} from '../../../client/api/messages/index.js'
 import {findRestoreBlocker} from '../../../client/api/messages/losses.js'
+import {nodeSupports} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {pluralize} from '../../../lib/text.js'
 import {describeAmqp10Loss, hasAmqp10Clients} from '../../state/amqp10.js'
-import {fetchFreshDepth, type ResourceRef} from '../../state/counts.js'
-import {describeDelayed} from '../../state/delayed_messages.js'
+import {fetchFreshDepth, type QueueDepth, type ResourceRef} from '../../state/counts.js'
+import {countWithheld, describeDelayed} from '../../state/delayed_messages.js'
 
 /**
  * Checks that the file at `path`, whose messages are still in their queue, can restore them.
@@ -51,12 +52,21 @@ export function assertNoneCutOff(name: string, fetchedCount: number, cutOffCount
 const describeFetched = (count: number): string => `${pluralize(count, 'message was', 'messages were')} fetched`
 
 /**
- * Checks that a read which has run out of ready messages has left no delayed ones behind. Waits for a tick.
+ * Checks that a read which has run out of ready messages has left no delayed ones behind in a quorum queue. Publishers and
+ * consumers can delay a message whatever the settings of the queue are.
  *
+ * @param isExact whether to wait for a tick even if the last one has shown no delayed message
  * @throws ToolError (3)
  */
-export async function assertNoneDelayed(client: HttpClient, queue: ResourceRef, fetchedCount: number): Promise<void> {
-  const delayed = await describeDelayed(client, queue, await fetchFreshDepth(client, queue))
+export async function assertNoneDelayed(
+  client: HttpClient,
+  queue: ResourceRef,
+  fetchedCount: number,
+  isExact: boolean,
+): Promise<void> {
+  if (!(await nodeSupports(client, 'quorumRedeliverySettings'))) return
+  const isSufficient = (depth: QueueDepth) => !isExact && countWithheld(depth) <= 0
+  const delayed = await describeDelayed(client, queue, await fetchFreshDepth(client, queue, isSufficient))
   if (delayed)
     throw new ToolError(
       `${describeFetched(fetchedCount)}, but ${delayed}, and will remain in '${queue.name}'. Run the command again after the delay.`,

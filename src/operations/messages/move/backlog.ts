@@ -1,10 +1,11 @@
+import {nodeSupports} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {DryRunEnd} from '../../../client/http/guards.js'
 import {clock} from '../../../lib/clock.js'
 import {ignoreError} from '../../../lib/errors.js'
 import type {NamedPolicy} from '../../../model/policy.js'
 import type {Context} from '../../../output/context.js'
-import {fetchDepth, fetchFreshDepth, isSameDepth, type QueueDepth} from '../../state/counts.js'
+import {fetchDepth, fetchFreshDepth, isSameDepth, type QueueDepth, type ResourceRef} from '../../state/counts.js'
 import {describeDelayed} from '../../state/delayed_messages.js'
 import {readAlone} from './claim.js'
 import {type CountingPeek, type Sample, Sampler} from './sample.js'
@@ -19,7 +20,9 @@ export interface Backlog extends QueueDepth {
   /** Set if a peek has made the count. The queue keeps reporting these counts instead until its next tick. */
   reported?: QueueDepth
   /** Says, as sentences, that some of the wanted messages are delayed, and so cannot be moved. */
-  delayed?: string
+  delayed?: string | undefined
+  /** Whether a peek has found fewer messages than are wanted, and so may have missed some that were delayed since the last tick. */
+  mayMissDelayed?: boolean
   /** Peeks at the first of the wanted messages, unless an earlier call has. */
   fetchSample: () => Promise<Sample>
   sampler: Sampler
@@ -61,17 +64,32 @@ export async function countBacklog(
     const last = await fetchDepth(client, source)
     if (last.messages_ready >= wanted) return {...toBacklog(last), isStale: true}
     const isSingle = last.messages === 1 && last.messages_ready === 1
-    if (isSingle && (await sampler.fetch(1)).messages[0]?.message_count === 0) return toBacklog(last)
+    if (isSingle && (await sampler.fetch(1)).messages[0]?.message_count === 0)
+      return {...toBacklog(last), mayMissDelayed: true}
     const peek = suitsPeek(last, source.temporaryPolicy) ? await choosePeek() : undefined
     const count = peek && (await sampler.countReady(peek))
-    if (count) return {...toBacklog({...last, messages: count, messages_ready: count}), reported: last}
+    if (count)
+      return {
+        ...toBacklog({...last, messages: count, messages_ready: count}),
+        reported: last,
+        mayMissDelayed: count < wanted,
+      }
   }
   const activity = {kind: 'work', describe: () => `Counting the messages in '${source.name}'`} as const
   const depth = await context.io.withProgress(activity, () => countUndisturbed(client, context, source, wanted))
-  const reason = depth.messages_ready < wanted && (await describeDelayed(client, source, depth))
-  if (!reason) return toBacklog(depth)
-  const delayed = `${reason}, and will remain in '${source.name}'. Run the command again after the delay.`
+  const delayed = depth.messages_ready < wanted ? await describeRemainder(client, source, depth) : undefined
   return {...toBacklog(depth), delayed}
+}
+
+async function describeRemainder(client: HttpClient, source: ResourceRef, depth: QueueDepth) {
+  const reason = await describeDelayed(client, source, depth)
+  return reason && `${reason}, and will remain in '${source.name}'. Run the command again after the delay.`
+}
+
+/** Returns `Backlog.delayed` after a move. One that was counted by a peek has waited for a tick by then. */
+export async function findDelayedRemainder(client: HttpClient, source: ResourceRef, backlog: Backlog) {
+  if (!backlog.mayMissDelayed || !(await nodeSupports(client, 'quorumRedeliverySettings'))) return backlog.delayed
+  return describeRemainder(client, source, await fetchDepth(client, source))
 }
 
 /** Fetches the counts of the source of a move, or returns those of `backlog` if the queue has yet to catch up with them. */

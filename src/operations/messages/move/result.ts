@@ -3,7 +3,7 @@ import {ToolError} from '../../../lib/errors.js'
 import {pluralize, selectPlural} from '../../../lib/text.js'
 import {describeMessages} from '../../../model/queue_counts.js'
 import {fetchCountIfKnown, type ResourceRef} from '../../state/counts.js'
-import type {Backlog} from './backlog.js'
+import {type Backlog, findDelayedRemainder} from './backlog.js'
 import type {Cancellation} from './cancellation.js'
 import type {MoveResult} from './route.js'
 
@@ -50,7 +50,13 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
  *
  * @param isMismatch whether the source had messages, and --header has selected none
  */
-export function findShortfall(source: ResourceRef, {delayed}: Backlog, isMismatch: boolean): ToolError | undefined {
+export async function findShortfall(
+  client: HttpClient,
+  source: ResourceRef,
+  backlog: Backlog,
+  isMismatch: boolean,
+): Promise<ToolError | undefined> {
+  const delayed = await findDelayedRemainder(client, source, backlog)
   if (delayed) return new ToolError(delayed, 'partial')
   const mismatch = `no message in '${source.name}' matches --header. Names and values must match exactly.`
   return isMismatch ? new ToolError(mismatch, 'partial') : undefined

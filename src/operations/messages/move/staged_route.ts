@@ -17,6 +17,7 @@ import {type BindingDestination, type MoveResult, type ShovelOutcome, TemporaryR
 import {planStagingQueues, type StagingOptions, toStagingPolicy} from './staging_plan.js'
 import {
   assertKept,
+  assertNoneWithheld,
   countStaged,
   createStagingError,
   deleteStaging,
@@ -78,6 +79,7 @@ export class StagedRoute extends TemporaryRoute {
    * its messages if the broker is killed.
    */
   #durableAt = 0
+  #flushedAt = Number.NEGATIVE_INFINITY
   /**
    * Whether declaring or emptying the staging queues has not succeeded, so that `close` must roll them back. It is set
    * before each such step and cleared on success, so that an exception leaves it set.
@@ -289,6 +291,7 @@ export class StagedRoute extends TemporaryRoute {
       this.#hasFailed ||= wasDisrupted || result?.remaining !== 0
     }
     this.#holdsMessagesBack = false
+    this.#flushedAt = clock.now()
     return {wasDisrupted}
   }
 
@@ -333,6 +336,7 @@ export class StagedRoute extends TemporaryRoute {
       await super.close()
       if (wasTakenOver && (await selectExisting(this.#client, this.#staging)).queues.length > 0)
         throw new ToolError('another move seems to be returning the staged messages.', 'partial')
+      if (isDrained) await assertNoneWithheld(this.#client, this.#staging, this.#flushedAt)
       if (isDrained) await deleteStaging(this.#client, this.#staging)
       else await rollBackStaging(this.#client, await selectExisting(this.#client, this.#staging))
     } catch (error) {

@@ -12,6 +12,7 @@ import {poll} from '../../../lib/poll.js'
 import {pluralize} from '../../../lib/text.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
 import {countReady, fetchDepth, fetchQuorumRefreshMs, type ResourceRef} from '../../state/counts.js'
+import {countDelayedArrivals} from '../../state/delayed_messages.js'
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
 import {StagedMessagesError, withRouteCleanup} from './errors.js'
@@ -211,6 +212,20 @@ export async function rollBackStaging(client: HttpClient, staging: Staging): Pro
   await deleteStaging(client, staging)
   if (total > 0)
     client.warn(`returned ${pluralize(total, 'undelivered message')} to the back of '${staging.source.name}'.`)
+}
+
+/**
+ * Checks that the emptied staging queues withhold no message. One that was ready in the source can still ask for a delay, for
+ * example if it was stored before the upgrade to 4.4.
+ *
+ * @param since when the last shovel has ended, as returned by `clock.now()`
+ * @throws ToolError (3)
+ */
+export async function assertNoneWithheld(client: HttpClient, staging: Staging, since: number): Promise<void> {
+  const quorumQueues = staging.queues.filter(({type}) => type === 'quorum')
+  await mapConcurrently(quorumQueues, async (queue) =>
+    assertEmpty(queue, await countDelayedArrivals(client, queue, since)),
+  )
 }
 
 function assertEmpty({name}: StagingQueue, count: number): void {

@@ -1,4 +1,5 @@
 import {beforeEach, describe, expect, it} from 'vitest'
+import {clock} from '../../../../src/lib/clock.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
 import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
@@ -88,12 +89,12 @@ describe('get_messages', () => {
   })
 
   it.each([
-    ['--count=5', {}, {}, 3, '2 messages were fetched, but 3 messages are delayed for a retry, and will remain'],
+    ['--count=5', {}, {}, 3, '2 messages were fetched, but 3 messages are delayed, and will remain'],
     ['--count=2', {}, {}, 0, ''],
     ['--count=5', {}, {messages_unacknowledged: 3}, 0, ''],
-    ['--count=5', atLeastOnce, {messages_delayed: 1}, 3, '1 message is delayed for a retry, and'],
+    ['--count=5', atLeastOnce, {messages_delayed: 1}, 3, '1 message is delayed, and'],
     ['--count=5', atLeastOnce, {messages_delayed: 0}, 0, ''],
-    ['--count=5', atLeastOnce, {}, 3, '3 messages are delayed for a retry or waiting to be dead-lettered'],
+    ['--count=5', atLeastOnce, {}, 3, '3 messages are delayed or waiting to be dead-lettered'],
   ])('--remove %s with %j and %j exits with %i if 3 are withheld', async (count, args, fields, exitCode, text) => {
     Object.assign(addJobs({...retry, ...args}, {withheld: 3}).overrides, fields)
     const stderr = text && expect.stringContaining(text)
@@ -156,7 +157,7 @@ describe('get_messages', () => {
 })
 
 describe.each(['move_messages jobs other', 'requeue_messages jobs'])('%s', (line) => {
-  const warning = "3 messages are delayed for a retry, and will remain in 'jobs'."
+  const warning = "3 messages are delayed, and will remain in 'jobs'."
 
   it.each(['', ' --dry-run'])('says that delayed messages remain%s', async (option) => {
     addJobs(retry, {withheld: 3})
@@ -186,7 +187,7 @@ describe.each(['move_messages jobs other', 'requeue_messages jobs'])('%s', (line
 
   it('names both causes if the statistics lack the count', async () => {
     addJobs({...retry, ...atLeastOnce}, {withheld: 7})
-    const stderr = expect.stringContaining('7 messages are delayed for a retry or waiting to be dead-lettered')
+    const stderr = expect.stringContaining('7 messages are delayed or waiting to be dead-lettered')
     expect(await rmqctl(`${line} --count=5`)).toMatchObject({exitCode: 3, stderr})
   })
 
@@ -237,7 +238,7 @@ describe('a replacement', () => {
   it('keeps a queue with delayed messages, and does not blame clients', async () => {
     addJobs(retry, {withheld: 3})
     const {stdout, stderr} = await replaceJobs()
-    expect(stdout + stderr).toContain('not replaced, because 3 messages are delayed for a retry')
+    expect(stdout + stderr).toContain('not replaced, because 3 messages are delayed')
     expect(broker.writes).not.toContain('DELETE /queues/jobs')
     expect(broker.getPayloads('jobs')).toEqual(['m1', 'm2'])
   })
@@ -276,5 +277,64 @@ describe.each([
     addJobs({})
     setOperatorPolicy('^jobs$')
     expect(await start()).toMatchObject({exitCode: 0})
+  })
+})
+
+describe('messages that a publisher has delayed', () => {
+  /** The queue reports its 3 delayed messages from the next tick on. */
+  function addRecentlyDelayed(version = '4.4.2') {
+    const queue = addJobs({}, {version})
+    const tickAt = clock.now() + 4000
+    const get = () => queue.messages.length + (clock.now() > tickAt ? 3 : 0)
+    queue.overrides = Object.defineProperty({}, 'messages', {enumerable: true, get})
+    return queue
+  }
+
+  it.each([
+    ['--count=5', 3, 3],
+    ['--count=5 --remove', 3, 3],
+    ['--count=5', 0, 0],
+    ['--count=2', 3, 0],
+    ['--count=5 --summary', 3, 0],
+  ])('get_messages %s beside %i of them exits with %i', async (options, withheld, exitCode) => {
+    addJobs({}, {withheld, version: '4.4.2'})
+    const stderr = exitCode ? expect.stringContaining('2 messages were fetched, but 3 messages are delayed') : ''
+    expect(await rmqctl(`get_messages jobs ${options}`)).toMatchObject({exitCode, stderr})
+  })
+
+  it.each([
+    ['4.4.2', '--remove --json', 3, true],
+    ['4.4.2', '--raw', 0, false],
+    ['4.2.5', '--remove --json', 0, false],
+  ])('on %s, get_messages %s exits with %i before they are reported', async (version, options, exitCode, waits) => {
+    addRecentlyDelayed(version)
+    const start = clock.now()
+    expect(await rmqctl(`get_messages jobs --count=5 ${options}`)).toMatchObject({exitCode})
+    expect(clock.now() - start > 4000).toBe(waits)
+  })
+
+  it.each([
+    ['', 3],
+    [' --count=2', 0],
+  ])('a move%s that starts before they are reported exits with %i', async (option, exitCode) => {
+    addRecentlyDelayed()
+    const stderr = exitCode ? expect.stringContaining('2 messages moved, but 3 messages are delayed') : ''
+    expect(await rmqctl(`move_messages jobs other${option}`)).toMatchObject({exitCode, stderr})
+  })
+
+  it.each([
+    [1, 3],
+    [0, 0],
+  ])('a move whose staging queue delays %i of them exits with %i', async (withheld, exitCode) => {
+    addJobs({}, {version: '4.4.2'})
+    broker.on(/^PUT \/parameters/, () => {
+      for (const [name, queue] of broker.queues) {
+        const get = () => queue.messages.length + withheld
+        if (name.endsWith('-staging-0'))
+          queue.overrides = Object.defineProperty({}, 'messages', {enumerable: true, get})
+      }
+    })
+    expect(await rmqctl('move_messages jobs other --header=x-last-death-queue=other')).toMatchObject({exitCode})
+    expect(broker.leftovers.some((name) => name.endsWith('-staging-0'))).toBe(withheld > 0)
   })
 })
