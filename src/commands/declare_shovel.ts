@@ -18,7 +18,8 @@ export default class DeclareShovel extends ActionCommand<typeof DeclareShovel> {
   ]
   static override section = 'Shovel plugin'
   static override guides = ['shovel']
-  static override access = 'the policymaker tag and access to the virtual host'
+  static override access =
+    'the policymaker tag and access to the virtual host; from RabbitMQ 4.3.8 and 4.4.1, the administrator tag unless both URIs have a host or a password'
   static override verifyWith = 'shovel_status'
   static override args = {name: Args.string({required: true, description: 'Name of the shovel'})}
   static override flags = {...vhost, ...shovelSettings, ...declareLinkFlags, ...timeout}

@@ -22,6 +22,7 @@ import {fetchMoveSource, type MoveSource} from '../operations/messages/move/sour
 import {moveToQueue} from '../operations/messages/move/to_queue.js'
 import {assertKeepsAmqp10Messages} from '../operations/state/amqp10.js'
 import type {ResourceRef} from '../operations/state/counts.js'
+import {withLocalUriTag} from '../operations/state/link_uris.js'
 
 export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> {
   static override summary = 'Move messages from one queue to another'
@@ -38,7 +39,7 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
   static override section = 'Messages'
   static override guides = ['shovel-dynamic']
   static override access =
-    'the policymaker tag and permissions in both virtual hosts, or the administrator tag; also the rabbitmq_shovel plugin'
+    'the administrator tag or, before RabbitMQ 4.3.8 and 4.4.1, the policymaker tag and permissions in both virtual hosts; also the rabbitmq_shovel plugin'
   static override exits = {
     differs:
       'Nothing was moved, because messages may be lost or altered, --header names a property, or --rate is unsafe',
@@ -78,7 +79,7 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
   }
 
   protected override get requirements() {
-    return this.flags.header ? sortingRequirements : moveRequirements
+    return withLocalUriTag(this.client, this.flags.header ? sortingRequirements : moveRequirements)
   }
 
   protected override get partitionGuard() {

@@ -17,6 +17,7 @@ import {chooseRequeuePeek, type Doubts, previewRequeue, requeueMessages} from '.
 import {findShortfall, summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source.js'
 import {assertKeepsAmqp10Messages} from '../operations/state/amqp10.js'
+import {withLocalUriTag} from '../operations/state/link_uris.js'
 import {confirm} from '../output/prompt.js'
 
 export default class RequeueMessages extends MultiStepCommand<typeof RequeueMessages> {
@@ -34,7 +35,7 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
   static override section = 'Messages'
   static override guides = ['dlx', 'shovel-dynamic']
   static override access =
-    'the policymaker tag, permissions for all queues in the virtual host, and the rabbitmq_shovel plugin'
+    'the administrator tag (before RabbitMQ 4.3.8 and 4.4.1, the policymaker tag), permissions for all queues in the virtual host, and the rabbitmq_shovel plugin'
   static override exits = {
     differs:
       'Nothing was moved, because a queue of origin was not confirmed, a queue may drop messages, or --rate is unsafe',
@@ -70,7 +71,7 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
   }
 
   protected override get requirements() {
-    return {...sortingRequirements, purpose: 'requeue messages'}
+    return withLocalUriTag(this.client, {...sortingRequirements, purpose: 'requeue messages'})
   }
 
   protected override get partitionGuard() {

@@ -407,6 +407,8 @@ const capabilities = {
   smallDefaultChannelMax: {since: '4.4.1', source: 'deps/rabbit/Makefile'},
   /** A fetch has at most 1,000 messages, and ends without notice after 64 MiB of payloads. Both limits are configurable. */
   fetchLimits: {since: ['4.3.8', '4.4.1'], source: 'rabbit_mgmt_wm_queue_get.erl'},
+  /** Only an administrator may give a shovel or an upstream a URI that has neither a host nor a password. */
+  restrictedLocalUris: {since: ['4.3.8', '4.4.1'], source: 'rabbit_access_control.erl'},
   /** A quorum queue withholds a message that is published with an `x-opt-delivery-time` in the future. */
   delayedMessages: {since: '4.4', source: 'release notes of 4.4.0'},
 

@@ -13,7 +13,7 @@ export abstract class MultiStepCommand<T extends typeof Command> extends ApiComm
   #guards: PartitionGuard[] = []
 
   /** What the command needs from the broker, so that it does not fail halfway. A dry run checks it too. */
-  protected get requirements(): Requirements | undefined {
+  protected get requirements(): Requirements | Promise<Requirements> | undefined {
     return undefined
   }
 
@@ -25,7 +25,9 @@ export abstract class MultiStepCommand<T extends typeof Command> extends ApiComm
   /** @throws NothingChanged during a network partition, or if the broker does not meet `requirements` */
   protected override async preflight(): Promise<void> {
     if (this.partitionGuard) this.#guards = [new PartitionGuard(this, this.partitionGuard)]
-    const requirementsCheck = this.requirements && prefetch(preflight(this.client, this.requirements))
+    const {requirements} = this
+    const requirementsCheck =
+      requirements && prefetch(Promise.resolve(requirements).then((each) => preflight(this.client, each)))
     // A network partition is reported first, because it makes running nodes appear to be down.
     for (const guard of this.#guards) await guard.checkBefore()
     await requirementsCheck

@@ -14,6 +14,7 @@ import {Redactor} from '../../output/redactor.js'
 import {type Difference, listDifferences, toMap} from '../definitions/kinds/values.js'
 import {findSecrets, redactReason} from '../definitions/load/secrets.js'
 import {preflight} from '../preflight.js'
+import {hasLocalUri, withLocalUriTag} from '../state/link_uris.js'
 
 /** A dynamic shovel or a federation upstream. */
 export interface Link {
@@ -53,7 +54,7 @@ export interface DeclareOptions {
  * @returns a sentence that says what was done, or would be done in a dry run
  * @throws ToolError (65) if it exists with other settings and --replace is not given, (69) if the plugin is disabled or
  *   the broker rejects the definition
- * @throws NothingChanged (2) if it may lose messages and --allow-data-loss is not given
+ * @throws NothingChanged (2) if it may lose messages and --allow-data-loss is not given, (77) for a missing tag
  */
 export async function declareLink(
   client: HttpClient,
@@ -72,6 +73,10 @@ export async function declareLink(
   }
   try {
     const guard = await runCheck(client, check)
+    if (hasLocalUri({...link, component})) {
+      const purpose = `give this ${noun} a URI without a host and a password`
+      await preflight(client, await withLocalUriTag(client, {purpose}))
+    }
     await checkLinkLogins(client, {...link, component})
     if (options['dry-run']) return `The ${noun} would be ${outcome}`
     await parameters.set(client.withGuard(guard), {...link, component}).catch((error) => {

@@ -20,11 +20,10 @@ import {IdleShovelError, moveChunk} from './shovel.js'
 import {type MoveSource, mayMissAcknowledgements} from './source.js'
 import type {StagingOptions} from './staging_plan.js'
 
-/** What every move needs: a shovel, and counts that tell when it has finished. */
+/** What every move needs, besides the tag of `withLocalUriTag`: a shovel, and counts that tell when it has finished. */
 export const moveRequirements = {
   purpose: 'move messages',
   features: ['currentCounts'],
-  tag: 'policymaker',
   plugins: ['rabbitmq_shovel'],
   publishes: true,
 } as const satisfies Requirements
