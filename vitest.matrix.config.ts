@@ -23,7 +23,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/access/creator_permissions': ['3.13.7', '4.2.5', '4.3'],
   'safety/access/hidden_links': ['3.13.7', '4.2.5', '4.3'],
   'safety/access/lockout': ['3.10.8', '4.2.5'],
-  'safety/access/temporary_permissions': ['3.13.7', '4.2.5', '4.3'],
+  'safety/access/temporary_users': ['3.13.7', '4.2.5', '4.3'],
   'safety/access/users': ['3.10.8', '4.2.5', '4.3'],
   'safety/access/vhosts': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
   'safety/definitions/cluster_diffs': ['3.13.7', '4.2.5', '4.3'],

@@ -165,11 +165,11 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
         [interruptionRules.temporaryPolicy, ...healthRules],
       )
       const unchecked = access.filter(({rule}) => rule === accessRules.unchecked.name)
-      const entries = access.filter(({rule}) => rule === accessRules.leftover.name)
+      const leaks = access.filter(({rule}) => rule !== accessRules.unchecked.name)
       return {
         // The leftovers of an interrupted run may be the cause of the other findings, so they come first.
         findings: [
-          ...prependCommandFlags([...interrupted, ...findings, ...entries], this.connectionArgs),
+          ...prependCommandFlags([...interrupted, ...findings, ...leaks], this.connectionArgs),
           ...prependCommandFlags(unchecked, omitLoginArgs(this.connectionArgs)),
         ],
         hidden: [

@@ -1,4 +1,4 @@
-import {TemporaryPermissions} from '../client/api/permissions/temporary.js'
+import {TemporaryAccess} from '../client/api/permissions/temporary.js'
 import {type ChangeCheck, HttpClient} from '../client/http/client.js'
 import {DryRunEnd} from '../client/http/guards.js'
 import type {ClientHooks, ConnectionLimits} from '../client/http/options.js'
@@ -18,12 +18,7 @@ export function connect(
   // Node.js cannot cancel a DNS lookup, which takes 10 seconds if no name server responds. The system resolver reads
   // the process environment, not that of the context.
   if (timeout < 10) process.env.RES_OPTIONS ??= `timeout:1 attempts:${timeout}`
-  const access = new TemporaryPermissions({
-    isDryRun: () => isDryRunSet(env),
-    mayResume: settings.mayResume === true,
-    shutdown,
-    io,
-  })
+  const access = new TemporaryAccess({isDryRun: () => isDryRunSet(env), shutdown, io})
   return HttpClient.connect({...settings, hooks: createHooks(io, settings)}, limits, {
     checkChange: preventLockout,
     access,

@@ -64,6 +64,7 @@ export async function listEffectiveSettings(flags: ConnectionFlags, context: Con
     describeKey('node'),
     describeKey('allow_lockout'),
     describeKey('keep_creator_permissions'),
+    describeKey('temporary_users'),
     describeKey('via'),
     describeKey('via_always'),
     describeKey('via_secrets_in_argv'),

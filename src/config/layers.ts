@@ -51,6 +51,7 @@ export const settingSpecs = {
   vhost: {kind: 'text', scope: 'general'},
   node: {kind: 'text', scope: 'node'},
   keep_creator_permissions: {kind: 'switch', scope: 'general'},
+  temporary_users: {kind: 'switch', scope: 'general'},
   allow_lockout: {kind: 'switch', scope: 'credentials'},
   via: {kind: 'text', scope: 'node'},
   via_always: {kind: 'switch', scope: 'node'},

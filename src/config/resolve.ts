@@ -37,11 +37,6 @@ export interface Settings extends ClientOptions {
   traceHttp: boolean
   /** Whether a client with these settings throws DryRunEnd instead of sending a write. */
   isDryRun?: boolean
-  /**
-   * Whether the command may be the rerun of a killed one. It then removes leftover temporary permissions from the virtual
-   * hosts that it reads, even if nothing else is left to do.
-   */
-  mayResume?: boolean
   /** Whether commands are delegated to the CLI tools even if the API could serve them. */
   isViaAlways?: true
   via?: {
@@ -193,6 +188,7 @@ async function resolveTargets(
       ...(headers && {headers}),
       ...(keepsCreatorPermissions && {keepsCreatorPermissions}),
       ...(findSetting(layers, 'allow_lockout')?.value && {allowsLockout: true}),
+      ...(findSetting(layers, 'temporary_users')?.value === false && {forbidsTemporaryUsers: true}),
     })
   }
   return targets

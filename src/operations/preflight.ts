@@ -38,7 +38,7 @@ export interface Requirements {
   /** These are checked only for an internal administrator, because other users cannot read their permissions. */
   permissions?: readonly ResourceAccess[]
   /**
-   * What to do in a virtual host where the user has no entry. By default a temporary one is set. `assume` is for a prediction,
+   * What to do in a virtual host where the user has no entry. By default a temporary user acts. `assume` is for a prediction,
    * which writes nothing, and `refuse` for something that outlives the command.
    */
   ifNoEntry?: 'assume' | 'refuse' | undefined

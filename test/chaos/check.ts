@@ -104,6 +104,7 @@ export interface Outcome {
   exitCode: number | null
   /** Both stdout and stderr. */
   output: string
+  pid?: number | undefined
 }
 
 /** What a run reports about the broker. An internal error (70) or an undocumented exit code is `invalid`. */

@@ -3,7 +3,6 @@ import {once} from 'node:events'
 import {appendFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
-import {isTemporary} from '../../src/client/api/permissions/marker.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {restartShovelPlugins} from '../helpers/live/nodes.js'
 import {sendRequest} from '../helpers/live/requests.js'
@@ -14,7 +13,7 @@ import {awaitDuration, faults, isolatesNode, outlastsNetTick, type Target} from 
 import {NodeProxies} from './node_proxies.js'
 import {type FaultName, type FaultPlan, listFaults, type RoundPlan} from './plan.js'
 import type {Testbed} from './testbed.js'
-import {type Definitions, defineTopology, fetchDefinitions, findLeftovers} from './topology.js'
+import {type Definitions, defineTopology, fetchDefinitions, findLeftovers, listTemporaryUsers} from './topology.js'
 import {soonAfter} from './trigger.js'
 import {pollProblems} from './wait.js'
 
@@ -149,7 +148,8 @@ export class Round {
   async #assertDone(step: Step, outcome: Outcome, label: string): Promise<Outcome> {
     if (outcome.exitCode === 0) await this.#check(`after ${label}`, step.checkDone)
     else this.problems.push(`${label} exited with ${outcome.exitCode}: ${outcome.output.trim().slice(-500)}`)
-    await this.#checkEntries(label, outcome)
+    await this.#checkUsers(label, outcome)
+    await this.#checkLeftoverUsers()
     return outcome
   }
 
@@ -164,7 +164,7 @@ export class Round {
     if (claim === 'done') await this.#check(label, step.checkDone)
     if (claim === 'unchanged')
       for (const check of [checkSnapshot, step.checkUnchanged]) if (check) await this.#check(`${label} changed`, check)
-    if (outcome.exitCode !== null) await this.#checkEntries('the first run', outcome)
+    if (outcome.exitCode !== null) await this.#checkUsers('the first run', outcome)
     if (claim === 'done' && step.startsOver) return outcome
     const second = await this.#runCuringShovels(step)
     this.report.exitCodes.push(second.exitCode)
@@ -271,7 +271,7 @@ export class Round {
     const exited = once(child, 'close').then(([exitCode]) => {
       clearTimeout(timer)
       this.log(`exit code ${exitCode}`)
-      return {exitCode, output}
+      return {exitCode, output, pid: child.pid}
     })
     return {child, exited}
   }
@@ -281,12 +281,21 @@ export class Round {
     for (const problem of await pollProblems(timeoutMs, check)) this.problems.push(`${label}: ${problem}`)
   }
 
-  /** A run that ends by itself removes all temporary permissions, or else says that the broker did not let it. */
-  async #checkEntries(label: string, {output}: Outcome): Promise<void> {
-    if (output.includes('temporary permissions may be left')) return this.log(`${label} could not remove its entry`)
+  /** A run that ends by itself deletes its temporary users, or else says that the broker did not let it. */
+  async #checkUsers(label: string, {output, pid}: Outcome): Promise<void> {
+    if (output.includes('a temporary user may be left')) return this.log(`${label} could not delete its user`)
     for (const broker of await this.#listClusters())
-      for (const {vhost} of (await sendRequest(broker, 'GET', '/permissions')).filter(isTemporary))
-        if (vhost === this.tested.vhost) this.problems.push(`${label} left temporary permissions on ${broker.node}`)
+      for (const name of await listTemporaryUsers(broker))
+        if (name.includes(`-${pid}_`)) this.problems.push(`${label} left the user ${name} on ${broker.node}`)
+  }
+
+  /** The users of runs that were killed or cut off go with the next run that needs one. */
+  async #checkLeftoverUsers(): Promise<void> {
+    for (const broker of await this.#listClusters()) {
+      if ((await listTemporaryUsers(broker)).length === 0) continue
+      await this.#spawn(['publish_message', '--exchange', 'amq.fanout', 'x', '--url', await this.urlOf(broker)]).exited
+      for (const name of await listTemporaryUsers(broker)) this.problems.push(`a later run left the user ${name}`)
+    }
   }
 
   /** Returns a check that the definitions on all clusters are as they are now. */

@@ -1,4 +1,4 @@
-import {isTemporary} from '../../src/client/api/permissions/marker.js'
+import {isTemporary, isTemporaryUser} from '../../src/client/api/permissions/marker.js'
 import {type ExchangeTopology, findLastingExchanges} from '../../src/model/lasting_exchanges.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {meetsMinVersion} from '../helpers/broker/versions.js'
@@ -111,11 +111,15 @@ export async function fetchDefinitions(broker: Broker, vhost: string, user: stri
 
 const namedObjects = 'vhosts users queues exchanges policies operator-policies parameters global-parameters'.split(' ')
 
-/** Lists the objects of a whole cluster that are named `rmqctl-*`, and all shovels, since no topology has one. */
+/** Lists the objects of a whole cluster that are named `rmqctl-*` but no temporary users, and all shovels, since no topology has one. */
 export async function findLeftovers(broker: Broker): Promise<string[]> {
   const leftovers: string[] = []
   for (const kind of namedObjects)
     for (const {name, component} of await list(broker, `/${kind}`))
-      if (name.startsWith('rmqctl-') || component === 'shovel') leftovers.push(`left over in /${kind}: ${name}`)
+      if ((name.startsWith('rmqctl-') && !isTemporaryUser(name)) || component === 'shovel')
+        leftovers.push(`left over in /${kind}: ${name}`)
   return leftovers
 }
+
+export const listTemporaryUsers = async (broker: Broker): Promise<string[]> =>
+  (await list(broker, '/users')).map(({name}: {name: string}) => name).filter(isTemporaryUser)

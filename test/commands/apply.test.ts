@@ -50,7 +50,7 @@ describe('apply', () => {
     broker.addQueue('a')
     broker.on(/^PUT \/queues/, () => accessRefused)
     expect(await run('apply', file())).toMatchObject({...created, stderr: ''})
-    expect(broker.writes).toEqual(['PUT /queues/b', 'POST /definitions'])
+    expect(broker.writes).toEqual(['PUT /queues/b', 'PUT /queues/b', 'POST /definitions'])
   })
 
   it.each(['classic', 'undefined'])(

@@ -59,7 +59,7 @@ describe('delete_queue', () => {
 
   it('names the missing permission if only the deletion is refused', async () => {
     mockQueue()
-    remove().reply(401, {error: 'not_authorised', reason: 'Access refused.'})
+    remove().twice().reply(401, {error: 'not_authorised', reason: 'Access refused.'})
     mockOwnEntry({read: '.*'})
     mockWhoami(['administrator'])
     const {exitCode, stderr} = await run(...argv)

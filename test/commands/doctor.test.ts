@@ -284,7 +284,7 @@ describe('doctor', () => {
       'vhost ok',
       /only administrators can see permissions/,
     ],
-    ['no permission', {permissions: []}, 0, 'vhost ok', /rmqctl sets temporary permissions there/],
+    ['no permission', {permissions: []}, 0, 'vhost ok', /rmqctl creates a temporary user/],
   ]
   it.each(responses)('reports %s', async (_name, extra, exitCode, status, expectedText) => {
     const outcome = await doctor('--url', await serve(extra), ...(extra.requested ? ['--vhost', extra.requested] : []))

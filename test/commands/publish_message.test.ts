@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {FakeBroker} from '../helpers/fake_broker.js'
 import {FakeDirectory} from '../helpers/fake_directory.js'
-import {management, mockUnwritableEntry, mockWhoami} from '../helpers/management.js'
+import {management, mockUnwritableUsers, mockWhoami} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 describe('publish_message', () => {
@@ -160,8 +160,7 @@ describe('publish_message', () => {
 
   it('reports which permissions an administrator lacks', async () => {
     management().post('/api/exchanges/orders/amq.default/publish').reply(401, {reason: 'Access refused.'})
-    mockUnwritableEntry()
-    management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(200, {name: 'orders'})
+    mockUnwritableUsers()
     mockWhoami(['administrator'])
     const {exitCode, stderr} = await run('publish_message', '-p', 'orders', '--routing-key', 'invoices', 'hello')
     expect(exitCode).toBe(77)

@@ -33,7 +33,7 @@ describe('purge_queue', () => {
     ],
     ['.*', ''],
   ])('suggests permissions only if they could cure a refusal: the read pattern is %s', async (read, advice) => {
-    purge('orders').reply(401, {error: 'not_authorised', reason: 'Access refused.'})
+    purge('orders').twice().reply(401, {error: 'not_authorised', reason: 'Access refused.'})
     mockOwnEntry({configure: '.*', write: '.*', read})
     mockWhoami(['administrator'])
     const outcome = await run('purge_queue', '-p', 'orders', 'q')
@@ -41,7 +41,7 @@ describe('purge_queue', () => {
   })
 
   it('quotes names for the shell in its advice', async () => {
-    purge("it's%20%24").reply(401, {error: 'not_authorised', reason: 'Access refused.'})
+    purge("it's%20%24").twice().reply(401, {error: 'not_authorised', reason: 'Access refused.'})
     mockOwnEntry({}, "it's%20%24")
     mockWhoami(['administrator'])
     const {exitCode, stderr} = await run('purge_queue', '-p', "it's $", 'q')

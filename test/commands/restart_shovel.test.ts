@@ -5,7 +5,7 @@ import {
   grantAdvice,
   management,
   mockOverview,
-  mockUnwritableEntry,
+  mockUnwritableUsers,
   notFound,
   origin,
   specialChars,
@@ -56,7 +56,7 @@ describe('restart_shovel', () => {
     mockOverview()
     restart().reply(404, notFound)
     parameter().reply(200, {})
-    mockUnwritableEntry()
+    mockUnwritableUsers()
     expect(await run(...argv)).toEqual({
       exitCode: 69,
       stdout: banner,

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, mockOverview, mockUnwritableEntry, mockWhoami, notFound, origin} from '../helpers/management.js'
+import {management, mockOverview, mockUnwritableUsers, mockWhoami, notFound, origin} from '../helpers/management.js'
 import {run, runAs, withStreams} from '../helpers/run.js'
 
 const get = () => management().get('/api/shovels')
@@ -44,7 +44,7 @@ function hideShovel(path = '/api/parameters/shovel') {
     .get(path)
     .query(true)
     .reply(200, [{vhost: 'orders', name: 's'}])
-  mockUnwritableEntry()
+  mockUnwritableUsers()
 }
 
 function arrange(shovels: object[], version = '4.3.6') {
@@ -163,7 +163,7 @@ describe('shovel_status', () => {
       exitCode: 3,
       stdout: startingRow,
       stderr: expect.stringMatching(
-        /^Error: the list omits vhost 'orders', .*\nrmqctl could not set temporary ones.*\n$/,
+        /^Error: the list omits vhost 'orders', .*\nrmqctl could not use a temporary user.*\n$/,
       ),
     })
   })
@@ -243,7 +243,7 @@ describe('shovel_status', () => {
     hideShovel('/api/parameters/shovel/orders')
     expect(await run('shovel_status', '-p', 'orders')).toMatchObject({
       exitCode: 77,
-      stderr: expect.stringMatching(/^Error: the user has no permissions in vhost 'orders', .*\nrmqctl could not set/),
+      stderr: expect.stringMatching(/^Error: the user has no permissions in vhost 'orders', .*\nrmqctl could not use/),
     })
   })
 })

@@ -154,14 +154,15 @@ export const mockOwnEntry = (patterns: object, segment = 'orders') =>
     .get(`/api/permissions/${segment}/guest`)
     .reply(200, {configure: '^$', write: '^$', read: '^$', ...patterns})
 
-/** Mocks a gateway that refuses to set the missing entry of `guest` in a virtual host. */
-export const mockUnwritableEntry = (segment = 'orders') =>
-  management()
-    .persist()
-    .get(`/api/permissions/${segment}/guest`)
-    .reply(404, notFound)
-    .put(`/api/permissions/${segment}/guest`)
-    .reply(403)
+/** Mocks a gateway that refuses to create a temporary user for `guest`, who has no entry in a virtual host. */
+export function mockUnwritableUsers(segment = 'orders') {
+  const api = management().persist()
+  api.get('/api/users/guest').optionally().reply(200, {name: 'guest'})
+  api.get('/api/users/guest/topic-permissions').optionally().reply(200, [])
+  api.get(`/api/vhosts/${segment}`).query({disable_stats: 'true'}).optionally().reply(200, {})
+  api.get(`/api/permissions/${segment}/guest`).reply(404, notFound)
+  return api.put(/^\/api\/users\/rmqctl-user-/).reply(403)
+}
 
 /** The last line of a refusal for an administrator's missing permission in the virtual host `orders`. */
 export const grantAdvice = (patterns = "'^$' '^$' '^$'") =>

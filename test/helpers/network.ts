@@ -86,6 +86,7 @@ const healthyBroker: [path: string | RegExp, query: Record<string, string>, body
   ['/whoami', {}, {name: 'guest', tags: ['administrator']}],
   [/\/permissions\/[^/]+\/guest$/, {}, {configure: '.*', write: '.*', read: '.*'}],
   [/\/parameters\/shovel(\/[^/]+)?$/, {columns: 'vhost,name'}, []],
+  ['/users', {columns: 'name', name: 'rmqctl-user-', page: '1', page_size: '500'}, {items: [], page_count: 0}],
   ['/channels/none', {}, {error: 'Object Not Found', reason: 'Not Found'}, 404],
   ['/overview', {columns: 'object_totals', disable_stats: 'true'}, {object_totals: {queues: 0, exchanges: 7}}],
   ['/nodes', {columns: 'running,applications.name,applications.version'}, []],

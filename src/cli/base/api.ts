@@ -27,8 +27,6 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   static override singleClusterReason: string | undefined = undefined
   /** The read command to suggest if the outcome of a write is unknown, such as `list_users`. */
   static verifyWith?: string
-  /** Whether a killed run may have to be repeated. */
-  static hasSeveralSteps = false
   /** Whether the command acts on one node. `flags.node` then names that node for the banner, also without -n. */
   static actsOnNode = false
   /** Whether the command always acts on all virtual hosts, and so rejects --vhost. */
@@ -126,8 +124,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   protected override async prepare(): Promise<void> {
     const {vhost, node, timeout = this.statics.defaultTimeout} = this.connection.settings
     this.flags = {...this.flags, vhost, node: node?.name, timeout}
-    const mayResume = this.statics.hasSeveralSteps && this.statics.effect === 'write'
-    this.connection.settings = {...this.connection.settings, isDryRun: this.isDryRun, mayResume}
+    this.connection.settings = {...this.connection.settings, isDryRun: this.isDryRun}
     this.connection.open(this.context, timeout, this.limits)
     if (!this.connection.isShared) this.reportInterruption()
     // A dry run of RabbitMQ's CLI tools does not contact the node.

@@ -41,7 +41,6 @@ export const queueTypeFlag = {
 /** The base of the `migrate` commands. `client` connects to the new cluster, which stores the migration's state. */
 export abstract class MigrationCommand<T extends typeof Command> extends ApiCommand<T> {
   static override isExtension = true
-  static override hasSeveralSteps = true
   static override state = 'beta'
   static override exits = planExits
   static override limits = {idleMs: 0}
@@ -76,8 +75,8 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   protected override async prepare() {
     await super.prepare()
     const flags = {...this.flags, vhost: undefined, node: undefined}
-    const {isDryRun = false, mayResume = false} = this.connection.settings
-    this.old = await OldCluster.connect(this.context, this.flags.from, flags, {isDryRun, mayResume})
+    const {isDryRun = false} = this.connection.settings
+    this.old = await OldCluster.connect(this.context, this.flags.from, flags, {isDryRun})
   }
 
   /** What this step of the migration needs from the clusters. */

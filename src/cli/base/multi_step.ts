@@ -7,7 +7,6 @@ import {ApiCommand} from './api.js'
 /** A command that changes one cluster in several steps, and so can succeed in part. */
 export abstract class MultiStepCommand<T extends typeof Command> extends ApiCommand<T> {
   static override isExtension = true
-  static override hasSeveralSteps = true
   static override effect = 'write' as const
 
   #guards: PartitionGuard[] = []

@@ -78,7 +78,7 @@ export async function assertComplete(client: HttpClient, hidden: readonly string
 export async function describeCure(client: HttpClient, vhost: string): Promise<string> {
   const user = await session.whoami(client)
   if (await session.isExternal(client)) return session.describeGrant(client, vhost)
-  if (session.isAdministrator(user)) return `${session.noTemporaryEntryReason}.`
+  if (session.isAdministrator(user)) return `${session.noTemporaryUserReason}.`
   return `An entry without rights is enough. To set one as an administrator, run: rmqctl ${session.formatGrantCommand(client, vhost, user, noRights)}`
 }
 

@@ -1,7 +1,7 @@
 import * as exchanges from '../../client/api/exchanges/index.js'
 import * as nodes from '../../client/api/nodes/index.js'
 import {type Parameter, put as putParameter} from '../../client/api/parameters.js'
-import {omitInUse} from '../../client/api/permissions/index.js'
+import {omitInUse} from '../../client/api/permissions/marker.js'
 import * as queues from '../../client/api/queues/index.js'
 import {listHiddenVhosts} from '../../client/api/session/access.js'
 import {queueTotalsOnly} from '../../client/api/statistics.js'
@@ -59,7 +59,7 @@ async function printObjects(
   const listPath = isVhostScoped && settings.vhost ? resource + path`/${settings.vhost}` : resource
   const fetchItems = async (client: HttpClient) => {
     if (verb === 'show') return [await client.get<JsonObject>(listPath, query)]
-    if (noun === 'permissions') return listPermissions(client, query)
+    if (noun === 'permissions' || noun === 'users') return listLasting(client, listPath, query)
     const totalsOnly = noun === 'queues' && (await getTotalsOnlyQuery(client, columns, settings.sort))
     return client.list<JsonObject>(listPath, {...query, ...totalsOnly})
   }
@@ -73,9 +73,13 @@ async function printObjects(
   })
 }
 
-/** The columns are selected here, because a temporary entry can be told only by its patterns. */
-async function listPermissions(client: HttpClient, {columns, ...query}: Record<string, string>): Promise<JsonObject[]> {
-  const entries = omitInUse(client, await client.list<JsonObject>('/permissions', query))
+/** The columns are selected here, because a temporary user or entry can be told only by its name or patterns. */
+async function listLasting(
+  client: HttpClient,
+  listPath: string,
+  {columns, ...query}: Record<string, string>,
+): Promise<JsonObject[]> {
+  const entries = omitInUse(client, await client.list<JsonObject>(listPath, query))
   const isOmitted = (field: string) => columns?.split(',').includes(field) === false
   return entries.map((entry) => omitFields(entry, Object.keys(entry).filter(isOmitted)))
 }

@@ -19,11 +19,11 @@ export async function exportDefinitions(session: AdminSession, args: readonly st
   const apiPath = getDefinitionsPath(session)
   const definitions = await session.send(apiPath, (client) => client.get<JsonObject>(apiPath))
   const vhosts = getItems(definitions, 'vhosts').map(withoutUndefinedDefaultType)
-  const permissions = omitTemporary(getItems(definitions, 'permissions'))
   const text = await serializeExport(session.client, {
     ...definitions,
     ...(vhosts.length > 0 && {vhosts}),
-    ...(definitions.permissions && {permissions}),
+    ...(definitions.users && {users: omitTemporary(getItems(definitions, 'users'))}),
+    ...(definitions.permissions && {permissions: omitTemporary(getItems(definitions, 'permissions'))}),
   })
   await replaceFile(session.context.shutdown, file, text).catch(throwFileError(file, 'written'))
   session.log(`Exported definitions for ${session.host} to "${file}"`)

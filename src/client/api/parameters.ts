@@ -112,10 +112,8 @@ export async function put(
   body: unknown = {value: parameter.value},
 ): Promise<void> {
   const {vhost, component, name} = parameter
-  // An import needs no temporary permissions, so a shovel cannot start with them and then fail at its next restart.
-  if ((await checkLinkLogins(client, parameter)) && component === 'shovel')
-    await client.post('/definitions', {parameters: [parameter]}, {outcomeIfLost: 'undone'})
-  else await client.put(path`/parameters/${component}/${vhost}/${name}`, body)
+  await checkLinkLogins(client, parameter)
+  await client.put(path`/parameters/${component}/${vhost}/${name}`, body)
 }
 
 /**

@@ -1,4 +1,4 @@
-import {HttpError, ignoreError, onStatus, ToolError, translateStatus} from '../../lib/errors.js'
+import {HttpError, ignoreError, ignoreStatus, onStatus, ToolError, translateStatus} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {mapConcurrently} from '../../lib/parallel.js'
 import {ignoreNotFound, PluginDisabled, ShovelNotFound} from '../broker_errors.js'
@@ -8,6 +8,7 @@ import {MissingPermission} from '../http/missing_permission.js'
 import {path} from '../http/path.js'
 import * as bulk from './definitions/bulk.js'
 import {listInVhostOrAll} from './lookup.js'
+import {pollThroughLag} from './permissions/lag.js'
 import * as session from './session/index.js'
 import {toListPath} from './vhosts/contents.js'
 
@@ -72,12 +73,12 @@ export interface ShovelList {
   hiddenVhosts: string[]
 }
 
-/** Monitors must get their result even if the broker cannot store an entry, as without a majority. */
+/** Monitors must get their result even if the broker cannot store a user, as without a majority. */
 const maxGrantWaitMs = 5000
 
 /**
  * Lists the shovels of all nodes: `GET /api/shovels[/{vhost}]`. The API omits virtual hosts in which the user has no entry, so
- * an administrator gets a temporary one without rights wherever `GET /api/parameters/shovel` shows a shovel. Unlike `list`, it
+ * an administrator also reads as a temporary user wherever `GET /api/parameters/shovel` shows a shovel. Unlike `list`, it
  * does not shorten the `reason` of a terminated shovel, which may contain the body of a message.
  *
  * @param vhost by default, the shovels of all virtual hosts and the static ones are listed
@@ -85,31 +86,27 @@ const maxGrantWaitMs = 5000
  * @throws ShovelStatesUnavailable (69)
  */
 export async function listVerbatim(client: HttpClient, vhost?: string): Promise<ShovelList> {
-  const fetchStatuses = () => listIn(vhost, (name) => listStatuses(client, name))
-  let statuses = await fetchStatuses()
+  const statuses = await listIn(vhost, (name) => listStatuses(client, name))
   if (!session.isAdministrator(await session.whoami(client))) return {statuses, hiddenVhosts: []}
-  const definedIn = [...new Set((await listDefined(client, vhost)).map((shovel) => shovel.vhost))]
-  const reveal = (name: string) =>
-    client
-      .holdAccess(name, {rights: 'none', maxWaitMs: Math.min(maxGrantWaitMs, client.remainingMs / 2)})
-      .catch(ignoreError(ToolError))
-  const ids = new Map<string, string>()
-  const hiddenVhosts: string[] = []
-  // Another run may remove the entry at any time. A list counts only if the entry was the same before and after it.
-  for (;;) {
-    const listedIn = new Set([...statuses.map((status) => status.vhost), ...hiddenVhosts])
-    const changes = await mapConcurrently(
-      definedIn.filter((name) => !listedIn.has(name)),
-      async (name) => {
-        const access = await reveal(name)
-        if (typeof access === 'object') return ids.get(name) !== access.id && ids.set(name, access.id)
-        if (access !== 'lasting') hiddenVhosts.push(name)
-        return false
-      },
-    )
-    if (!changes.some(Boolean)) return {statuses, hiddenVhosts}
-    statuses = await fetchStatuses()
-  }
+  const definedIn = new Set((await listDefined(client, vhost)).map((shovel) => shovel.vhost))
+  const unlisted = await listUnlisted(client, [...definedIn.difference(new Set(statuses.map((each) => each.vhost)))])
+  return {statuses: [...statuses, ...unlisted.statuses], hiddenVhosts: unlisted.hiddenVhosts}
+}
+
+/** Reads as a temporary user in those of the virtual hosts in which the caller has no entry. */
+async function listUnlisted(client: HttpClient, vhosts: readonly string[]): Promise<ShovelList> {
+  const accesses = await mapConcurrently(vhosts, async (vhost) => {
+    const maxWaitMs = Math.min(maxGrantWaitMs, client.remainingMs / 2)
+    return {vhost, access: await client.holdAccess(vhost, {rights: 'none', maxWaitMs}).catch(ignoreError(ToolError))}
+  })
+  const held = accesses.flatMap(({vhost, access}) => (typeof access === 'object' ? {vhost, ...access} : []))
+  const viewed = new Set(held.map(({vhost}) => vhost))
+  const hiddenVhosts = accesses.flatMap(({vhost, access}) => (access === 'lasting' || viewed.has(vhost) ? [] : vhost))
+  if (viewed.size === 0) return {statuses: [], hiddenVhosts}
+  const isComplete = (statuses: Shovel[]) =>
+    held.every(({vhost, isNew}) => !isNew || statuses.some((status) => status.vhost === vhost))
+  const statuses = await pollThroughLag(client, () => listStatuses(client.viewing([...viewed]), undefined), isComplete)
+  return {statuses: statuses.filter(({vhost}) => vhost !== undefined && viewed.has(vhost)), hiddenVhosts}
 }
 
 const listIn = async <T extends {vhost?: string}>(vhost: string | undefined, list: (vhost?: string) => Promise<T[]>) =>
@@ -162,7 +159,7 @@ export const toLocalUri = (vhost: string, username?: string) =>
 /**
  * Creates or replaces a dynamic shovel: `PUT /api/parameters/shovel/{vhost}/{name}`. If the broker rejects it (400) or
  * fails to start it (500), any shovel of that name is deleted. `POST /api/definitions` is only a fallback for an
- * administrator who cannot get temporary permissions, because an import makes the broker garbage-collect all its processes.
+ * administrator who cannot get a temporary user, because an import makes the broker garbage-collect all its processes.
  *
  * @throws ToolError (69) if the shovel plugin is disabled or the broker rejects the shovel
  * @throws UnknownOutcome if the response was lost and the shovel may have run already
@@ -267,24 +264,23 @@ export async function remove(
 /**
  * Restarts a dynamic shovel: `DELETE /api/shovels/vhost/{vhost}/{name}/restart`.
  *
- * @param triedId the temporary entry with which the previous attempt was made
  * @throws ShovelNotFound (69), PluginDisabled (69)
  * @throws ToolError (69) if the shovel exists but the API does not report its state
  */
-export async function restart(client: HttpClient, vhost: string, name: string, triedId?: string): Promise<void> {
-  try {
-    await client.delete(path`/shovels/vhost/${vhost}/${name}/restart`, {outcomeIfLost: 'unknown'})
-  } catch (error) {
-    // An unknown path allows only GET.
-    if (HttpError.is(error, 405)) throw new PluginDisabled('shovels', 'rabbitmq_shovel_management')
-    if (!HttpError.is(error, 404)) throw error
-    if (!(await isDefined(client, vhost, name))) throw new ShovelNotFound(name)
-    const access = await client.holdAccess(vhost, {rights: 'none'})
-    if (typeof access === 'object' && access.id !== triedId) return restart(client, vhost, name, access.id)
-    if (access !== 'unavailable')
-      throw new ToolError(`shovel '${name}' runs on no node: delete it and declare it again.`, 'unavailable')
-    const user = await session.whoami(client)
-    const message = `the state of shovel '${name}' is not visible: either it failed to start, or user '${user.name}' has no permissions in its virtual host.`
-    throw new ToolError(message, 'unavailable', {cause: new MissingPermission(client.url, vhost, message)})
-  }
+export async function restart(client: HttpClient, vhost: string, name: string): Promise<void> {
+  const attempt = () =>
+    client
+      .delete(path`/shovels/vhost/${vhost}/${name}/restart`, {outcomeIfLost: 'unknown'})
+      // An unknown path allows only GET.
+      .catch(translateStatus({405: () => new PluginDisabled('shovels', 'rabbitmq_shovel_management')}))
+      .catch(ignoreStatus(404))
+  if (await attempt()) return
+  if (!(await isDefined(client, vhost, name))) throw new ShovelNotFound(name)
+  const access = await client.holdAccess(vhost, {rights: 'all'})
+  if (typeof access === 'object' && (await pollThroughLag(client, attempt, Boolean))) return
+  if (access !== 'unavailable')
+    throw new ToolError(`shovel '${name}' runs on no node: delete it and declare it again.`, 'unavailable')
+  const user = await session.whoami(client)
+  const message = `the state of shovel '${name}' is not visible: either it failed to start, or user '${user.name}' has no permissions in its virtual host.`
+  throw new ToolError(message, 'unavailable', {cause: new MissingPermission(client.url, vhost, message)})
 }

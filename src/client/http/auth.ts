@@ -8,6 +8,8 @@ import {formatDateTime} from '../../lib/numbers.js'
 export type Credentials =
   {username: string; password: string; source?: string} | {token: string; source: string; renewal?: string}
 
+export type PasswordCredentials = Extract<Credentials, {password: string}>
+
 /** Returns the `Authorization` header. Throws a ConfigError (78) for a colon in the username, which `Basic` forbids. */
 export function authorizationHeader(credentials: Credentials): string {
   if ('token' in credentials) return `Bearer ${credentials.token}`

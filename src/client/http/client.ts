@@ -33,23 +33,28 @@ export interface ServingNode {
 export type ChangeCheck = (client: HttpClient, request: ChangeRequest) => Promise<string | undefined>
 
 /**
- * The user's permissions in a virtual host: a temporary entry, one that a person has set (`lasting`), or none that rmqctl
- * could provide, because of a dry run or because the user may not set any.
+ * How a command acts in a virtual host: through a temporary user, with an entry that a person has set (`lasting`), or not at
+ * all, because of a dry run or because rmqctl cannot or may not create a user. `isNew` is set if this call made its entry.
  */
-export type Access = {id: string} | 'lasting' | 'dryRun' | 'unavailable'
+export type Access = {isNew: boolean} | 'lasting' | 'dryRun' | 'unavailable'
 
 export interface AccessOptions {
+  /** `none` is enough to see the shovels of a virtual host, but not to use a queue or an exchange. */
   rights: 'none' | 'all'
-  /** Whether something besides this run's requests needs the entry, so that the end of another run must not remove it. */
-  mustOwn?: boolean
+  /** Whether the broker has just refused the caller there, so that its entry must be read again. */
+  wasRefused?: boolean
   maxWaitMs?: number
 }
 
-/** Gives an administrator the permissions that a command needs, until the client is closed. */
+/** Sends a request, with other credentials than the client's if they are given. */
+export type SendAs<T> = (credentials?: Credentials) => Promise<T>
+
+/** Lets an administrator act where it has no permissions, until the client is closed. */
 export interface AccessProvider {
-  /** Calls `send`, and again if it has cured a refusal. */
-  send<T>(client: HttpClient, request: HttpRequest, send: () => Promise<T>): Promise<T>
+  /** Calls `send`, and again if it has cured a refusal. @param viewed see `HttpClient.viewing` */
+  send<T>(client: HttpClient, request: HttpRequest, send: SendAs<T>, viewed?: readonly string[]): Promise<T>
   hold(client: HttpClient, vhost: string, options: AccessOptions): Promise<Access>
+  findLogin(client: HttpClient, vhosts: readonly string[]): Promise<string | undefined>
   close(): Promise<void>
 }
 
@@ -57,6 +62,8 @@ export interface AccessProvider {
 interface ClientOverrides extends SenderOptions, ReaderOptions, WriterOptions {
   checkChange?: ChangeCheck | undefined
   access?: AccessProvider | undefined
+  /** See `HttpClient.viewing`. `origin` sends the caller's own requests. */
+  view?: {vhosts: readonly string[]; origin: HttpClient}
 }
 
 const createStatisticsWait = ({waitsForStatistics}: SharedClientOptions) =>
@@ -87,7 +94,8 @@ export class HttpClient {
     this.#overrides = overrides
     this.#sender = new Sender(failover, overrides, {
       fetchVersion: async () => (await this.getServingNode()).rabbitmq_version,
-      withAccess: (request, send) => overrides.access?.send(this, request, send) ?? send(),
+      withAccess: (request, send) =>
+        overrides.access?.send(overrides.view?.origin ?? this, request, send, overrides.view?.vhosts) ?? send(),
     })
     this.#reader = new Reader(failover, this.#sender, overrides, this)
     this.#writer = new Writer(failover, this.#sender, overrides)
@@ -203,11 +211,21 @@ export class HttpClient {
   }
 
   /**
-   * Gives an administrator a temporary entry in a virtual host, unless there is one. A refused request does that by itself,
-   * so call it only if the API would hide something instead, or to fail before the first change.
+   * Has a temporary user stand in for an administrator who has no entry in a virtual host. A refused request does that by
+   * itself, so call it only if the API would hide something instead, or to fail before the first change.
    */
   async holdAccess(vhost: string, options: AccessOptions): Promise<Access> {
     return this.#overrides.access?.hold(this, vhost, options) ?? 'unavailable'
+  }
+
+  /** Returns a client that reads as a temporary user of these virtual hosts, for which `holdAccess` has provided one. */
+  viewing(vhosts: readonly string[]): HttpClient {
+    return new HttpClient(this.#failover, {...this.#overrides, view: {vhosts, origin: this}}, this.unguarded)
+  }
+
+  /** Returns the name of the temporary user as which to log in to these virtual hosts, or `undefined` for the caller's. */
+  async findTemporaryLogin(vhosts: readonly string[]): Promise<string | undefined> {
+    return this.#overrides.access?.findLogin(this, vhosts)
   }
 
   warn(warning: string): void {
@@ -378,7 +396,7 @@ export class HttpClient {
   }
 
   /**
-   * Removes any temporary permissions, and closes the HTTP connections, which all clients derived from this one share. Does
+   * Deletes any temporary users, and closes the HTTP connections, which all clients derived from this one share. Does
    * nothing when called on a client returned by `withOptions` or `withTimeout`, which only borrows them. Safe to call twice,
    * or before any request.
    */

@@ -8,6 +8,9 @@ import {listNeeds, type Need} from './needs.js'
  * that ends with it also prints the remedy (`withGrantAdvice`).
  */
 export class MissingPermission extends ToolError {
+  /** Whether the refused user was a temporary one, so that other permissions would not help. */
+  hadFullAccess = false
+
   /**
    * @param url the management API that refused, since a command may use two clusters
    * @param otherCause what else makes the broker give the same reason
@@ -56,7 +59,7 @@ const permissionReason =
   /^User not authorised to access|^Access refused\.$|^((403 )?ACCESS_REFUSED - )?(\w+ )?access to (queue|exchange|vhost) /
 
 /** Returns the virtual host that the path of a request names. */
-export function findVhost(path: string): string | undefined {
+function findVhost(path: string): string | undefined {
   const segment = vhostSegment.exec(path)?.[1]
   return segment && percentDecode(segment)
 }

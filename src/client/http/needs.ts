@@ -26,7 +26,7 @@ export const needAll = (pattern: string): Need[] => accessKinds.map((access) => 
 /** What a command needs for rmqctl's temporary objects and lasting exchanges. */
 export const ownObjectNeeds = needAll('rmqctl-.*|.*\\.rmqctl')
 
-/** The requests that the broker performs as an AMQP client would. The first group is the virtual host. */
+/** The requests that need an entry, mostly because the broker performs them as an AMQP client would. The first group is the virtual host. */
 const routes: readonly [RegExp, (...names: string[]) => Need[]][] = [
   [/^(?:PUT|DELETE) \/api\/(?:queues|exchanges)\/([^/]+)\/([^/]+)$/, (name) => [toNeed('configure', name)]],
   [/^\w+ \/api\/(?:queues|stream)\/([^/]+)\/([^/]+)\/(?:contents|get|tracking)$/, (name) => [toNeed('read', name)]],
@@ -36,6 +36,7 @@ const routes: readonly [RegExp, (...names: string[]) => Need[]][] = [
     (source, destination) => [toNeed('read', source), toNeed('write', destination)],
   ],
   [/^\w+ \/api\/stream\/super-streams\/([^/]+)\/([^/]+)$/, (name) => needAll(`${escapePattern(name)}(-.*)?`)],
+  [/^DELETE \/api\/shovels\/vhost\/([^/]+)\/[^/]+\/restart$/, () => []],
   [/^GET \/api\/aliveness-test\/([^/]+)$/, () => needAll('aliveness-test|amq\\.default')],
 ]
 

@@ -71,6 +71,8 @@ export interface AccountSettings {
   keepsCreatorPermissions?: boolean
   /** Whether a change may lock rmqctl's own user out, even if no other administrator can log in. */
   allowsLockout?: boolean
+  /** Whether an administrator's command fails where it has no permissions, instead of creating a temporary user. */
+  forbidsTemporaryUsers?: boolean
 }
 
 /** The connection settings for one management API endpoint. */

@@ -13,9 +13,10 @@ import type {StatisticsWait} from './statistics_wait.js'
  * Matches the paths of the listings that can fail briefly with an empty 500 on a healthy node:
  * - when the node's first two requests race to start its cache (rabbit_mgmt_db_cache.erl; seen on 3.6.15 and 3.8.19)
  * - while a stream is being declared and has no process yet (rabbit_amqqueue_process:format/1; seen on 3.10.8)
- * - while a user or virtual host is being deleted (seen on 4.2.5 for users and bindings)
+ * - while a user or virtual host is being deleted (seen on 4.2.5 for users, bindings and exports)
  */
-const listingPattern = /^\/(queues|exchanges|bindings|connections|channels|consumers|vhosts|users)(\/[^/]+)?$/
+const listingPattern =
+  /^\/((queues|exchanges|bindings|connections|channels|consumers|vhosts|users)(\/[^/]+)?|definitions|user-limits)$/
 
 /** The delay before the first retry of a listing, and its increase with each further retry. */
 const listingBackoffMs = 250

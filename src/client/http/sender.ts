@@ -33,7 +33,7 @@ export interface SenderOptions {
 interface SendingClient {
   /** Returns the RabbitMQ version of the serving node. It is called only to explain an error. */
   fetchVersion(): Promise<string>
-  withAccess(request: HttpRequest, send: () => Promise<HttpResponse>): Promise<HttpResponse>
+  withAccess(request: HttpRequest, send: (credentials?: Credentials) => Promise<HttpResponse>): Promise<HttpResponse>
 }
 
 /** Sends the requests of one HttpClient, and turns every unsuccessful response into an error that names its cause. */
@@ -62,11 +62,12 @@ export class Sender {
     if (request.method !== 'GET') failover.hooks.onWrite?.()
     const {onRawBody} = request
     // A request that the user has written may be meant for a fixed route.
-    const send = () => failover.send(onRawBody ? request : avoidFixedRoutes(request), this.#options.credentials)
+    const send = (credentials?: Credentials) =>
+      failover.send(onRawBody ? request : avoidFixedRoutes(request), credentials)
     let response: HttpResponse | undefined
     try {
-      return await this.#client.withAccess(request, async () => {
-        response = await sendWithCurrentChecks(failover.delays, failover.current.url, send)
+      return await this.#client.withAccess(request, async (credentials = this.#options.credentials) => {
+        response = await sendWithCurrentChecks(failover.delays, failover.current.url, () => send(credentials))
         if (!isSuccessful(response)) return this.#throwResponseError(request, response)
         failover.recordSuccess(request)
         return response

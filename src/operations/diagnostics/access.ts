@@ -1,6 +1,6 @@
 import {noRights} from '../../client/api/permissions/grant.js'
 import * as permissions from '../../client/api/permissions/index.js'
-import {isTemporary} from '../../client/api/permissions/marker.js'
+import {isLeftoverEntry, listLeftoverUsers} from '../../client/api/permissions/leftovers.js'
 import {listHiddenVhosts} from '../../client/api/session/access.js'
 import * as session from '../../client/api/session/index.js'
 import type {HttpClient} from '../../client/http/client.js'
@@ -26,6 +26,16 @@ export const accessRules = {
         command: ['clear_permissions', '-p', vhost, '--', user],
       })),
   } satisfies DiagnosticRule<readonly permissions.Grant[]>,
+  leftoverUser: {
+    name: 'leftover-user',
+    category: 'leak',
+    find: (names) =>
+      names.map((name) => ({
+        objects: [{kind: 'user', name}],
+        message: 'is the temporary user of an rmqctl command that was killed',
+        command: ['delete_user', name],
+      })),
+  } satisfies DiagnosticRule<readonly string[]>,
   unchecked: {
     name: 'unchecked-vhost',
     category: 'unknown',
@@ -39,7 +49,7 @@ export const accessRules = {
 }
 
 /**
- * Finds the temporary permissions that killed commands have left, and the virtual hosts that `doctor` cannot check.
+ * Finds the temporary users and permissions that killed commands have left, and the virtual hosts that `doctor` cannot check.
  *
  * @param vhost defaults to all
  */
@@ -58,14 +68,19 @@ export async function checkAccess(
     return runRules([accessRules.unchecked], {vhosts, subject: 'queues and shovels', ...cure})
   }
   const request = vhost === undefined ? permissions.list(client) : permissions.listInVhost(client, vhost)
-  const leftovers = (await listIfVisible('permissions', request, [])).filter(isTemporary)
+  const [entries, leftoverUsers] = await Promise.all([
+    listIfVisible('permissions', request, []),
+    listIfVisible('users', listLeftoverUsers(client), []),
+  ])
+  const leftovers = entries.filter((entry) => isLeftoverEntry(client, entry))
   const vhosts = new Set(shovels.flatMap((shovel) => (shovel.state === 'hidden' && shovel.vhost) || []))
   return [
     ...runRules([accessRules.leftover], leftovers),
+    ...runRules([accessRules.leftoverUser], leftoverUsers),
     ...runRules([accessRules.unchecked], {
       vhosts: [...vhosts],
       subject: 'shovels',
-      advice: session.noTemporaryEntryReason,
+      advice: session.noTemporaryUserReason,
       ...external,
     }),
   ]

@@ -2,7 +2,7 @@ import {findListeners} from '../../client/api/cluster.js'
 import * as nodes from '../../client/api/nodes/index.js'
 import * as overview from '../../client/api/overview.js'
 import * as parameters from '../../client/api/parameters.js'
-import type {Credentials} from '../../client/http/auth.js'
+import type {Credentials, PasswordCredentials} from '../../client/http/auth.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {resolveCluster} from '../../config/clusters.js'
 import {connect} from '../../config/connect.js'
@@ -11,8 +11,6 @@ import type {Settings} from '../../config/resolve.js'
 import {ToolError} from '../../lib/errors.js'
 import {toCanonicalJson} from '../../lib/json.js'
 import type {Context} from '../../output/context.js'
-
-export type PasswordCredentials = Extract<Credentials, {password: string}>
 
 /** The cluster that is being migrated from, and how the new cluster reaches it. */
 export class OldCluster {
@@ -32,7 +30,7 @@ export class OldCluster {
     context: Context,
     name: string,
     flags: ConnectionFlags,
-    mode: Pick<Settings, 'isDryRun' | 'mayResume'> = {},
+    mode: Pick<Settings, 'isDryRun'> = {},
   ): Promise<OldCluster> {
     const settings = {...(await resolveCluster(name, flags, context)), ...mode}
     const client = connect(context, settings, {idleMs: 0})

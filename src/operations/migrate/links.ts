@@ -8,6 +8,7 @@ import {exists as queueExists} from '../../client/api/queues/index.js'
 import {describeGrant} from '../../client/api/session/index.js'
 import * as shovels from '../../client/api/shovels.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
+import type {PasswordCredentials} from '../../client/http/auth.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {NothingChanged, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
@@ -20,7 +21,6 @@ import {removeShovel} from '../messages/move/shovel.js'
 import {preflight} from '../preflight.js'
 import type {ResourceRef} from '../state/counts.js'
 import {leaderlessProblem, selectLeaderless} from '../state/leaderless_queues.js'
-import type {PasswordCredentials} from './clusters.js'
 import {disableDefaultDeliveryLimit, restoreDefaultDeliveryLimit} from './delivery_limit.js'
 import {explainShovelFailure} from './limitations.js'
 import {removeShovelUsers} from './shovel_users.js'
@@ -157,7 +157,7 @@ export async function fetchStartedPredicate(
 
 /** Why the API hides the state of a shovel, as a clause. */
 export const hiddenShovelReason =
-  'the user has no permissions in that virtual host on the new cluster, and rmqctl could not set temporary ones'
+  'the user has no permissions in that virtual host on the new cluster, and rmqctl could not use a temporary user'
 
 /** A dry run says that it cannot check the shovels of a virtual host. @throws NothingChanged (77) in any other run */
 async function reportHidden(client: HttpClient, vhost: string): Promise<void> {

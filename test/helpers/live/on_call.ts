@@ -1,3 +1,4 @@
+import type {IncomingMessage} from 'node:http'
 import {afterEach, beforeEach} from 'vitest'
 import type {Broker} from '../broker/index.js'
 import {createVhost, sendRequest} from './requests.js'
@@ -16,6 +17,27 @@ export const send = (method: string, path: string, body?: unknown) => sendReques
 /** Lists the entries of `oncall` outside `/`. */
 export const listEntries = async () =>
   (await send('GET', '/users/oncall/permissions')).filter((entry: {vhost: string}) => entry.vhost !== '/')
+
+/** Lists the temporary users, also those of running commands. */
+export const listTemporaryUsers = async (on: Broker = broker): Promise<{name: string; tags: string[]}[]> =>
+  (await sendRequest(on, 'GET', '/users?columns=name,tags')).filter(({name}: {name: string}) =>
+    name.startsWith('rmqctl-user-'),
+  )
+
+/** Lists what a command of `oncall` must not leave behind. */
+export const listTraces = async () => [...(await listEntries()), ...(await listTemporaryUsers())]
+
+const isUserRequest =
+  (method: string, resource: string) =>
+  (request: IncomingMessage): boolean =>
+    request.method === method && new RegExp(`^/api/${resource}/rmqctl-user-`).test(request.url ?? '')
+
+export const isCreation = isUserRequest('PUT', 'users')
+export const isGrant = isUserRequest('PUT', 'permissions/[^/]+')
+export const isRemoval = isUserRequest('DELETE', 'users')
+
+export const isFromTemporaryUser = ({headers}: IncomingMessage): boolean =>
+  atob(String(headers.authorization).slice('Basic '.length)).startsWith('rmqctl-user-')
 
 interface Options {
   on?: Broker
@@ -48,6 +70,6 @@ export function useOnCallAdministrator(): void {
     for (const {name} of await send('GET', `/parameters/shovel/${segment}`))
       await send('DELETE', `/parameters/shovel/${segment}/${name}`)
     await send('DELETE', `/vhosts/${segment}`)
-    await send('DELETE', '/users/oncall')
+    await send('POST', '/users/bulk-delete', {users: ['oncall', ...(await listTemporaryUsers()).map(({name}) => name)]})
   })
 }

@@ -1,11 +1,13 @@
-import type {IncomingMessage} from 'node:http'
 import {describe, expect, it, onTestFinished} from 'vitest'
-import {callApi} from '../../helpers/broker/api.js'
 import {passThrough, respondWith} from '../../helpers/intercepting_proxy.js'
 import {runSuggestion} from '../../helpers/live/doctor.js'
 import {
   entryPath,
+  isCreation,
+  isFromTemporaryUser,
   listEntries,
+  listTemporaryUsers,
+  listTraces,
   noRights,
   onCallEnv,
   runEverywhere,
@@ -25,7 +27,6 @@ useOnCallAdministrator()
 
 const localUri = `amqp:///${segment}`
 const toShovel = (uri: string) => ({'src-uri': uri, 'src-queue': 'q', 'dest-uri': localUri, 'dest-queue': 'out'})
-const isGrant = ({method, url = ''}: IncomingMessage) => method === 'PUT' && url.startsWith('/api/permissions/')
 const listParameters = async () =>
   (await send('GET', '/parameters')).filter((each: {vhost: string}) => each.vhost === vhost)
 
@@ -42,13 +43,15 @@ const runDoctor = async (options?: Parameters<typeof runEverywhere>[1], ...args:
 }
 
 describe('an administrator without an entry', () => {
-  it('sees a shovel, with an entry without rights in its virtual host only', async () => {
+  it('sees a shovel, as a monitoring user without rights in its virtual host only', async () => {
     await createVhost(broker, 'plain')
     onTestFinished(() => send('DELETE', '/vhosts/plain'))
     await declareShovel()
     const entries: unknown[] = []
     const on = await putBehindProxy(broker, async (request, response, proxy) => {
-      if (request.url?.startsWith('/api/shovels')) entries.push(...(await listEntries()))
+      if (request.url?.startsWith('/api/shovels'))
+        for (const {name, tags} of await listTemporaryUsers())
+          entries.push({tags, grants: await send('GET', `/users/${name}/permissions`)})
       return passThrough(request, response, proxy)
     })
     for (const link of [createToolLink('rabbitmqctl'), createToolLink('rmqctl')])
@@ -57,18 +60,13 @@ describe('an administrator without an entry', () => {
         stdout: expect.stringContaining('archive'),
         stderr: '',
       })
-    const entry = {
-      ...noRights,
-      user: 'oncall',
-      vhost,
-      configure: expect.stringMatching(/^\(\?#rmqctl-temporary-\w+\)\^\$$/),
-    }
+    const entry = {tags: ['monitoring'], grants: [{...noRights, user: expect.stringMatching(/-oncall$/), vhost}]}
     expect(entries).toEqual([entry, entry])
     expect((await runDoctor()).findings).toEqual([])
     await send('PUT', `/parameters/shovel/${segment}/broken`, {value: toShovel('amqp://127.0.0.1:1')})
     expect(await runDoctor()).toMatchObject({exitCode: 69, findings: [{rule: 'shovel-down'}]})
     expect((await runEverywhere(['shovel_status', '-p', 'missing'], {on})).stdout).not.toContain('archive')
-    expect([entries.length, await listEntries()]).toEqual([2, []])
+    expect([entries.length, await listTraces()]).toEqual([2, []])
   })
 
   it('sees a failing federation link, which the API does not hide', async () => {
@@ -82,30 +80,31 @@ describe('an administrator without an entry', () => {
   it.each([
     ['shovel_status', 'GET', 'archive'],
     ['restart_shovel archive', 'DELETE', 'Restarting'],
-  ])('takes no answer to %s for a fact if another run has removed the entry', async (command, method, expected) => {
+  ])('takes no answer to %s for a fact if its user has been deleted', async (command, method, expected) => {
     await declareShovel()
     let count = 0
     const on = await putBehindProxy(broker, async (request, response, proxy) => {
-      if (request.method === method && request.url?.startsWith('/api/shovels') && ++count <= 3)
-        await callApi(broker, 'DELETE', entryPath)
+      const isDelegated = request.method === method && isFromTemporaryUser(request)
+      if (isDelegated && request.url?.startsWith('/api/shovels') && ++count <= 2)
+        for (const {name} of await listTemporaryUsers()) await send('DELETE', `/users/${name}`)
       return passThrough(request, response, proxy)
     })
     expect(await runOnCall(command.split(' '), {on})).toMatchObject({
       exitCode: 0,
       stdout: expect.stringContaining(expected),
     })
-    expect([count, await listEntries()]).toEqual([4, []])
+    expect([count, await listTraces()]).toEqual([3, []])
   })
 
   it.each([
     ['in a dry run', {RMQCTL_DRY_RUN: '1'}, false],
-    ['if a gateway refuses the entry', {}, true],
+    ['if a gateway refuses the user', {}, true],
   ])('is told what was not checked %s', async (_, env, isAttempted) => {
     await declareShovel()
     let attemptCount = 0
     const on = await putBehindProxy(broker, (request, response, proxy) => {
-      if (isGrant(request)) attemptCount++
-      return (isGrant(request) ? respondWith(403) : passThrough)(request, response, proxy)
+      if (isCreation(request)) attemptCount++
+      return (isCreation(request) ? respondWith(403) : passThrough)(request, response, proxy)
     })
     const stderr = expect.stringContaining(`the list omits vhost '${vhost}'`)
     expect(await runEverywhere(['shovel_status'], {on, env})).toMatchObject({exitCode: 3, stderr})

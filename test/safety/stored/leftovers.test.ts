@@ -168,12 +168,13 @@ describe.concurrent('what a killed run of format version 1 has left', () => {
     await expectNothingLeft(blue, 'exchange')
   })
 
-  it('temporary permissions are removed by the next purge', async () => {
+  it('temporary permissions are removed by the next run that needs a temporary user', async () => {
     await restore(blue, readLeftovers('purge'))
     const listPermissions = () => sendRequest(blue, 'GET', '/vhosts/purge/permissions')
     expect(await listPermissions()).toMatchObject([{read: expect.stringContaining('rmqctl-temporary')}])
 
     await expectSuccess(blue, ['purge_queue', '-p', 'purge', 'invoices'])
+    await expectSuccess(blue, ['declare_queue', '-p', 'purge', 'other'])
     expect(await listPermissions()).toEqual([])
     await sendRequest(blue, 'PUT', '/permissions/purge/guest', {configure: '', write: '', read: '.*'})
     expect(await takeIds(blue, 'purge', 'invoices')).toEqual([])

@@ -38,6 +38,7 @@ describe.each(settingKeys.filter((key) => !/^(url|ssh|kube.*)$/.test(key)))('the
     insecure: true,
     keep_creator_permissions: true,
     allow_lockout: true,
+    temporary_users: true,
     via_always: true,
     via_secrets_in_argv: true,
     timeout: 1,
@@ -48,6 +49,7 @@ describe.each(settingKeys.filter((key) => !/^(url|ssh|kube.*)$/.test(key)))('the
   const isGeneral = [
     'endpoint_order',
     'keep_creator_permissions',
+    'temporary_users',
     'timeout',
     'retries',
     'wait_for_statistics',

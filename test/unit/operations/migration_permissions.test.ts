@@ -25,7 +25,7 @@ const permitted = createCluster({})
 const denied = createCluster({hasPermissions: false})
 const linked = {'/api/parameters': [createMigrationShovel('a', 'new')]}
 
-const refuseEntries = (request: string) => (/ PUT \/permissions\/%2F\/guest$/.test(request) ? 403 : undefined)
+const refuseUsers = (request: string) => (/ PUT \/users\/rmqctl-user-/.test(request) ? 403 : undefined)
 
 describe('a migration by an administrator who cannot get permissions in the virtual host', () => {
   it.each([
@@ -35,7 +35,7 @@ describe('a migration by an administrator who cannot get permissions in the virt
     ['finish', "on the new cluster, user 'guest' lacks", permitted, {...denied, ...linked}],
   ])('refuses to %s before any change: %s', async (command, reason, blue, green) => {
     mockClusters({blue, green})
-    const writes = recordWrites(refuseEntries)
+    const writes = recordWrites(refuseUsers)
     const {exitCode, stderr} = await runMigrate(...command.split(' '))
     expect(stderr).toContain(reason)
     expect([exitCode, writes.size]).toEqual([77, 0])
@@ -61,7 +61,7 @@ describe('a migration by an administrator who cannot get permissions in the virt
 
   it('reports a hidden shovel as neither failed nor running', async () => {
     mockClusters({blue: createCluster({messages: 5}), green: {...denied, ...linked}})
-    recordWrites(refuseEntries)
+    recordWrites(refuseUsers)
     const {stdout, stderr} = await runMigrate('status', '--formatter', 'json')
     expect(JSON.parse(stdout).blocked_transfers).toMatchObject([{vhost: '/', name: 'a', state: 'unknown'}])
     expect(stderr).toContain('cannot be checked')

@@ -19,7 +19,7 @@ import * as users from '../users/index.js'
 import {nodeSupports} from '../versions.js'
 import * as vhosts from '../vhosts/index.js'
 import {find, type Grant, type Grantee, type Permissions} from './grant.js'
-import {isLeftover, isTemporary, omitTemporary} from './marker.js'
+import {omitInUse, omitTemporary} from './marker.js'
 
 export {find, type Grant, type Permissions}
 
@@ -47,10 +47,6 @@ export const listInVhost = async (client: HttpClient, vhost: string) =>
 /** Lists the permissions of a user: `GET /api/users/{user}/permissions`. Throws UserNotFound (69). */
 export const listForUser = async (client: HttpClient, username: string) =>
   omitInUse(client, await listGrants<Grant>(client, 'permissions', 'user', username))
-
-/** Removes the temporary entries of running commands from a list. Those that a killed one has left stay visible. */
-export const omitInUse = <T extends object>(client: HttpClient, entries: readonly T[]): T[] =>
-  entries.filter((entry) => !isTemporary(entry) || isLeftover(entry, client.brokerTime))
 
 /**
  * Lists the lasting permissions of the authenticated user, who must be an administrator: `GET /api/users/{user}/permissions`,

@@ -20,26 +20,19 @@ interface Planned {
 
 /**
  * Refuses a shovel or a federation upstream that logs in to this cluster as the current administrator, in a virtual host
- * where that user has no lasting permissions. It would work only while a temporary entry exists.
+ * where that user has no permissions. rmqctl's own commands work there, but the link could never connect.
  *
- * @returns whether it has such a login on a host that may be another name of this cluster
  * @throws NothingChanged (77)
  */
-export async function checkLinkLogins(
-  client: HttpClient,
-  parameter: Parameter,
-  planned: Planned = {},
-): Promise<boolean> {
+export async function checkLinkLogins(client: HttpClient, parameter: Parameter, planned: Planned = {}): Promise<void> {
   const all = listLogins(parameter)
   const login = all.length > 0 && (await client.login.getCredentials())
-  if (!login || 'token' in login) return false
+  if (!login || 'token' in login) return
   const logins = all.filter(({user, vhost}) => user === login.username && !planned.grantedVhosts?.includes(vhost))
-  if (logins.length === 0 || !session.isAdministrator(await session.whoami(client))) return false
+  if (logins.length === 0 || !session.isAdministrator(await session.whoami(client))) return
   const grants = await findOwn(client, [...new Set(logins.map(({vhost}) => vhost))])
-  let isUncertain = false
   for (const {vhost, uri, isDirect} of logins.filter(({vhost}) => grants?.every((grant) => grant.vhost !== vhost))) {
     if (!planned.newVhosts?.includes(vhost) && !(await vhostExists(client, vhost))) continue
-    isUncertain = true
     if (!isDirect && !(await isOwnAddress(client, uri))) continue
     const noun = parameter.component === 'shovel' ? 'shovel' : 'upstream'
     throw new NothingChanged(
@@ -48,7 +41,6 @@ export async function checkLinkLogins(
       {notes: [await session.describeGrant(client, vhost, needAll(toNamePattern(parameter)))]},
     )
   }
-  return isUncertain
 }
 
 /** Without a user in its URI, only a direct AMQP 0-9-1 connection needs none. Any other logs in as `guest`. */

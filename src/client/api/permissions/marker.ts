@@ -1,45 +1,57 @@
 import {getProcessKey, hasEnded} from '../../../lib/processes.js'
 import type {HttpClient} from '../../http/client.js'
-import {find, type Grant, type Permissions} from './grant.js'
+import {find, type Grant} from './grant.js'
 
-// A comment in a pattern marks an entry as rmqctl's: `(?#rmqctl-temporary-ID_EXPIRY_PROCESS)`. The ID is new whenever a
-// run sets an entry, so the same ID at two times proves that the entry has existed in between. Version 1.0 wrote only the ID.
-const marker = /^\(\?#rmqctl-temporary-([0-9a-z]+)(?:_(\d+)_(\w*))?\)/
+/** The name of a temporary user: `rmqctl-user-TIME-RANDOM-PROCESS-CALLER`. */
+const userPattern = /^rmqctl-user-([0-9a-z]+)-[0-9a-f]{8}-(\w*)-./s
 
-/** How long an entry counts as in use after its run has last renewed it. */
-export const leaseMs = 60_000
+export const temporaryUserPrefix = 'rmqctl-user-'
 
-/** `none` lets a user connect to a virtual host and see its shovels, but use no queue or exchange. */
-export type Rights = 'none' | 'all'
+/** The age at which a temporary user counts as left over, even if its process may be running on another machine. */
+const maxUserAgeMs = 24 * 3_600_000
 
-const parse = ({configure, read}: Partial<Record<keyof Permissions, unknown>>) =>
-  marker.exec(String(configure)) ?? marker.exec(String(read))
+// Up to 2.0.0, a run set an entry for the caller instead, whose pattern starts with `(?#rmqctl-temporary-ID_EXPIRY_PROCESS)`.
+// Version 1.0 wrote only the ID.
+const entryPattern = /^\(\?#rmqctl-temporary-[0-9a-z]+(?:_(\d+)_(\w*))?\)/
 
-/** Returns the ID of a temporary entry, or `undefined` for one that a person has set. */
-export const findTemporaryId = (entry: Permissions): string | undefined => parse(entry)?.[1]
+/** @param now the broker's time, since the clocks of two runs may differ */
+export const toTemporaryName = (caller: string, random: string, now: number): string =>
+  `${temporaryUserPrefix}${now.toString(36)}-${random}-${getProcessKey()}-${caller}`
 
-/** Whether rmqctl has set an entry for the duration of one command. It accepts any item of a definitions file. */
-export const isTemporary = (entry: object): boolean => parse(entry) !== null
+/** Whether a name is that of a temporary user, whose run may be alive or not. */
+export const isTemporaryUser = (name: string): boolean => userPattern.test(name)
 
-/** Removes all temporary entries from a list. */
-export const omitTemporary = <T extends object>(entries: readonly T[]): T[] =>
-  entries.filter((entry) => !isTemporary(entry))
+/** The run that a temporary item belongs to. */
+interface Owner {
+  expiresAt: number
+  processKey: string
+}
+
+function findOwner({name, user = name, configure, read}: Record<string, unknown>): Owner | undefined {
+  const [, createdAt, processKey = ''] = userPattern.exec(String(user)) ?? []
+  if (createdAt) return {expiresAt: Number.parseInt(createdAt, 36) + maxUserAgeMs, processKey}
+  const marker = entryPattern.exec(String(configure)) ?? entryPattern.exec(String(read))
+  return marker ? {expiresAt: Number(marker[1] ?? 0) * 1000, processKey: marker[2] ?? ''} : undefined
+}
+
+/** Whether a user or its permissions were meant to last for one command. It accepts any item of a definitions file. */
+export const isTemporary = (item: object): boolean => findOwner({...item}) !== undefined
+
+/** Whether an item is temporary and its run has ended: its process is gone from this machine, or it has expired. */
+export function isLeftover(item: object, now: number): boolean {
+  const owner = findOwner({...item})
+  return owner !== undefined && (owner.expiresAt < now || hasEnded(owner.processKey))
+}
+
+/** Removes all temporary users or permissions from a list. */
+export const omitTemporary = <T extends object>(items: readonly T[]): T[] => items.filter((item) => !isTemporary(item))
+
+/** Removes those of running commands from a list. Those that a killed one has left stay visible. */
+export const omitInUse = <T extends object>(client: HttpClient, items: readonly T[]): T[] =>
+  items.filter((item) => !isTemporary(item) || isLeftover(item, client.brokerTime))
 
 /** Like `find`, for an entry that a person has set. */
 export async function findLasting(client: HttpClient, vhost: string, username: string): Promise<Grant | undefined> {
   const entry = await find(client, vhost, username)
   return entry && !isTemporary(entry) ? entry : undefined
-}
-
-/** @param now the broker's time, since the clocks of two runs may differ */
-export function defineTemporary(id: string, rights: Rights, now: number): Permissions {
-  const comment = `(?#rmqctl-temporary-${id}_${Math.ceil((now + leaseMs) / 1000)}_${getProcessKey()})`
-  const pattern = rights === 'all' ? '.*' : '^$'
-  return {configure: comment + pattern, write: pattern, read: pattern}
-}
-
-/** Whether an entry is temporary and its run has ended: its process is gone from this machine, or its lease has expired. */
-export function isLeftover(entry: object, now: number): boolean {
-  const [isMarked, , expiry = 0, processKey = ''] = parse(entry) ?? []
-  return isMarked !== undefined && (Number(expiry) * 1000 < now || hasEnded(processKey))
 }

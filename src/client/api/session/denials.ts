@@ -3,7 +3,6 @@ import type {HttpClient} from '../../http/client.js'
 import type {MissingPermission} from '../../http/missing_permission.js'
 import type {Need} from '../../http/needs.js'
 import {find as findGrant, isFullAccess} from '../permissions/grant.js'
-import {isTemporary} from '../permissions/marker.js'
 import {exists as vhostExists} from '../vhosts/access.js'
 import {canMonitor, describeGrant, parseTags, whoami} from './index.js'
 
@@ -30,7 +29,7 @@ export async function findDenial(
  * @param commandNeeds what the command needs besides the refused request, including its temporary objects
  */
 export async function listRemedies(client: HttpClient, missing: MissingPermission, commandNeeds: readonly Need[] = []) {
-  const {vhost, otherCause, needs} = missing
+  const {vhost, otherCause, needs, hadFullAccess} = missing
   if (otherCause === 'reserved-name') return ["Names that start with 'amq.' are reserved. Choose another name."]
   const user = await whoami(client)
   // The API hides virtual hosts from a user without the monitoring tag.
@@ -38,8 +37,8 @@ export async function listRemedies(client: HttpClient, missing: MissingPermissio
     return [`Virtual host '${vhost}' does not exist.`]
   const grant = otherCause && (await findGrant(client, vhost, user.name).catch(ignoreError(ToolError)))
   const limitAdvice = 'check max-connections with list_vhost_limits and list_user_limits, or send fewer at once.'
-  const mayBeLimited = grant && otherCause === 'connection-limit'
-  if (grant && (isFullAccess(grant) || isTemporary(grant)))
+  const mayBeLimited = (grant || hadFullAccess) && otherCause === 'connection-limit'
+  if (hadFullAccess || (grant && isFullAccess(grant)))
     return mayBeLimited ? [`The user has permissions, but each such request opens a connection: ${limitAdvice}`] : []
   const ownNeeds = needs.filter(({pattern}) => commandNeeds.length === 0 || !/^rmqctl|\.rmqctl$/.test(pattern))
   const advice = await describeGrant(client, vhost, [...commandNeeds, ...ownNeeds])

@@ -84,9 +84,9 @@ export async function describeGrant(client: HttpClient, vhost: string, needs: re
   return `${cause}To grant the permissions that this needs, run: rmqctl ${formatGrantCommand(client, vhost, user, patterns)}`
 }
 
-/** Why an internal administrator has no entry in a virtual host. One without rights would also keep its commands out. */
-export const noTemporaryEntryReason =
-  'rmqctl could not set temporary ones, as in a dry run or behind a read-only gateway'
+/** Why an internal administrator cannot see into a virtual host. An entry without rights would also keep its commands out. */
+export const noTemporaryUserReason =
+  'rmqctl could not use a temporary user, as in a dry run, behind a gateway or with temporary_users = false'
 
 /** More names than this would make a suggested command unreadable. */
 const maxSuggestedNames = 20

@@ -12,6 +12,7 @@ import {rejectionError, UserExists, UserNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
 import {runCheck} from '../../http/revalidation.js'
+import {omitInUse} from '../permissions/marker.js'
 import {listReplaced, type PlanUpdate, readModifyWrite} from '../read_modify_write.js'
 import {type CurrentUser, parseTags} from '../session/index.js'
 import {assertStorableTags} from '../tags.js'
@@ -32,9 +33,11 @@ type UserResponse = User & {password_hash?: unknown; hashing_algorithm?: unknown
 /** A password in plain text, or its salted hash in Base64. An empty hash means no password. */
 export type Password = {password: string} | {password_hash: string; hashing_algorithm?: string}
 
-/** Lists the users: `GET /api/users`. */
-export const list = (client: HttpClient, fields: string[]) =>
-  client.list<User>('/users', {columns: fields.join(',')}, {name: 'string'})
+/** Lists the users, without the temporary ones of running commands: `GET /api/users`. */
+export async function list(client: HttpClient, fields: string[]): Promise<User[]> {
+  const columns = [...new Set([...fields, 'name'])].join(',')
+  return omitInUse(client, await client.list<User>('/users', {columns}, {name: 'string'}))
+}
 
 /** Lists the user names that start with a prefix: `GET /api/users`, filtered by the broker if possible. */
 export async function listNamesByPrefix(client: HttpClient, prefix: string): Promise<string[]> {

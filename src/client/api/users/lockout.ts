@@ -3,6 +3,7 @@ import {isObject, type JsonObject} from '../../../lib/json.js'
 import {isWellFormedHash, matchesStoredHash} from '../../../model/password_hashes.js'
 import type {HttpClient} from '../../http/client.js'
 import type {ChangeRequest} from '../../http/options.js'
+import {omitTemporary} from '../permissions/marker.js'
 import type {CurrentUser} from '../session/index.js'
 import {listWithHashes} from './index.js'
 
@@ -40,7 +41,8 @@ export async function checkLockout(client: HttpClient, changes: UserChanges): Pr
 
 /** `has_password` is also true for an empty password and for a malformed hash, so the hashes have to confirm it. */
 async function keepsAdministrator(client: HttpClient, listed: readonly JsonObject[], changes: UserChanges) {
-  const findAdministrator = (users: readonly JsonObject[]) => predictUsers(users, changes).values().find(canAdminister)
+  const findAdministrator = (users: readonly JsonObject[]) =>
+    predictUsers(omitTemporary(users), changes).values().find(canAdminister)
   const candidate = findAdministrator(listed)
   if (!candidate || 'password_hash' in candidate) return candidate !== undefined
   return findAdministrator(await listWithHashes(client)) !== undefined

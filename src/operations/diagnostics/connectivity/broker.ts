@@ -183,7 +183,10 @@ async function checkVhost(client: HttpClient, {vhost, hasVhost}: Settings, user:
   const grants = await ownGrants
   if (!grants) return okResult('vhost', `${name} exists; the permissions come from another authorization backend`)
   const grant = grants.find((candidate) => candidate.vhost === vhost)
-  if (!grant) return okResult('vhost', `${name} exists; rmqctl sets temporary permissions there when it needs them`)
+  if (!grant && client.account.forbidsTemporaryUsers)
+    return okResult('vhost', `${name} exists; the user has no permissions there, and temporary users are off`)
+  if (!grant)
+    return okResult('vhost', `${name} exists; rmqctl creates a temporary user when it needs permissions there`)
   const {configure, write, read} = grant
   return okResult('vhost', `${name}: configure ${quote(configure)}, write ${quote(write)}, read ${quote(read)}`)
 }

@@ -37,10 +37,8 @@ export async function planShovel(client: HttpClient, chunk: ChunkDefinition): Pr
   const definition = toShovelDefinition(chunk)
   const needsLocal = chunk.hadAmqp10Clients || (await hasAmqp10Clients(client, source.vhost))
   if (!needsLocal || (await findLocalShovelObstacle(client))) return definition
-  const {name: username} = await session.whoami(client)
   // The shovel logs in as this user whenever it starts.
-  for (const vhost of new Set([source.vhost, route.vhost]))
-    await client.holdAccess(vhost, {rights: 'all', mustOwn: true})
+  const username = (await client.findTemporaryLogin([source.vhost, route.vhost])) ?? (await session.whoami(client)).name
   return {
     ...omitFields(definition, ['src-prefetch-count']),
     'src-protocol': 'local',

@@ -1,4 +1,5 @@
 import {beforeEach, describe, expect, it} from 'vitest'
+import {toTemporaryName} from '../../../../src/client/api/permissions/marker.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {FakeDirectory, toHashFields} from '../../../helpers/fake_directory.js'
 import {mockNetwork} from '../../../helpers/network.js'
@@ -59,6 +60,11 @@ describe.each([
     ['a malformed hash', {password_hash: 'AAAAAAAA'}],
   ])('is not replaced by a user with %s', async (_, fields) => {
     broker.addUser('ops', tags, fields)
+    expect(await run('delete_user', 'guest')).toMatchObject(refusal)
+  })
+
+  it('is not replaced by the temporary user of another command', async () => {
+    broker.addUser(toTemporaryName('ops', '0123abcd', Date.now()), tags)
     expect(await run('delete_user', 'guest')).toMatchObject(refusal)
   })
 
