@@ -89,6 +89,8 @@ This page lists the RabbitMQ versions, features and broker configurations that r
   counts lag by several seconds, so rmqctl does not move messages or replace queues, and a plan that deletes a queue requires
   \`--allow-data-loss\`.
 - **Newer versions** are treated as the latest version listed below. \`doctor\` reports them as untested.
+- **LavinMQ** is refused with 78, except by \`api\`, because its API differs in ways that lose or hide data. A command whose first
+  request is a change, such as \`set_permissions\`, learns that only from the response, and exits with 3.
 
 The tests run the commands on ${testedVersions.join(', ')}. The series 3.7 and 3.11 are untested.
 4.4.2 was built from RabbitMQ's source, on Erlang 29, because neither Debian nor conda-forge has it. It runs the integration, parity

@@ -76,7 +76,8 @@ export async function getMessages(session: AdminSession, args: readonly string[]
   const fetchMessages = async () => {
     return session.send(path, async (client) => {
       if (ackMode === 'reject') await assertSupported(client, ['messageRejection'])
-      if (!isRequeued) return removeAll(client)
+      // LavinMQ must be recognised before it has removed anything.
+      if (!isRequeued) return client.getServingNode().then(() => removeAll(client))
       const request = () => fetchBatch(client)
       const {plan, messages} = await peekRegardless(client, context, {vhost: String(body.vhost), name: queue}, request)
       // A rejection counts as a delivery on every version.

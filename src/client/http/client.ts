@@ -309,6 +309,7 @@ export class HttpClient {
     json: string | undefined,
     onRawBody: (bytes: Buffer) => void,
   ): Promise<void> {
+    this.#failover.acceptsAnyBroker = true
     const request = {method, path: `/api${path}`, body: json, onRawBody}
     if (method === 'GET') return void (await this.#sender.sendUncached(request))
     const change = {method, path: path.replace(/\?.*/, ''), body: json && parse(json)}

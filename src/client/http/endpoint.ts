@@ -97,6 +97,7 @@ export class Endpoint {
   readonly #hooks: ClientHooks
   readonly #prefix: string
   hasResponded = false
+  isLavinMq = false
   /** The shortest time from sending a request to the start of its response. */
   latencyMs = Number.POSITIVE_INFINITY
   /** How far the `Date` of the last response was ahead of this machine's clock. */

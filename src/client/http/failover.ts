@@ -60,6 +60,8 @@ export class Failover {
   readonly retries: number
   readonly hooks: ClientHooks
   changes = new ChangeTracker()
+  /** Whether the user writes the requests, as with `rmqctl api`, so that the broker need not be RabbitMQ. */
+  acceptsAnyBroker = false
   /** The last three successful requests, such as `GET /api/overview`. */
   recentRequests: string[] = []
 

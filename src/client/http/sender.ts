@@ -5,6 +5,7 @@ import type {HttpRequest} from './endpoint.js'
 import type {Failover} from './failover.js'
 import {avoidFixedRoutes} from './fixed_routes.js'
 import {sendWithCurrentChecks} from './guards.js'
+import {isFromLavinMq, lavinMqError} from './lavinmq.js'
 import {MissingPermission} from './missing_permission.js'
 import {findDisabledPluginError} from './plugin_endpoints.js'
 import {
@@ -67,7 +68,10 @@ export class Sender {
     let response: HttpResponse | undefined
     try {
       return await this.#client.withAccess(request, async (credentials = this.#options.credentials) => {
+        this.#refuseLavinMq()
         response = await sendWithCurrentChecks(failover.delays, failover.current.url, () => send(credentials))
+        failover.current.isLavinMq ||= isFromLavinMq(response)
+        this.#refuseLavinMq(request.method !== 'GET' && isSuccessful(response) ? request : undefined)
         if (!isSuccessful(response)) return this.#throwResponseError(request, response)
         failover.recordSuccess(request)
         return response
@@ -75,6 +79,11 @@ export class Sender {
     } finally {
       if (response?.bytes) onRawBody?.(response.bytes)
     }
+  }
+
+  #refuseLavinMq(applied?: HttpRequest): void {
+    const {current, acceptsAnyBroker} = this.#failover
+    if (current.isLavinMq && !acceptsAnyBroker) throw lavinMqError(current.url, applied)
   }
 
   /** Throws the error for an unsuccessful response. Finding its cause may take further requests. */
