@@ -81,6 +81,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/replace/named_conversions': ['3.13.7', '4.2.5', '4.3'],
   'safety/replace/replaced_quorum_queues': ['3.13.7', '4.2.5', '4.3'],
   'safety/replace/stale_replicas': ['3.10.8', '4.2.5', '4.3'],
+  'safety/replace/stomp': ['4.3'],
   'safety/replace/untrusted_journals': ['3.10.8', '4.2.5', '4.3'],
   'safety/rolling_restart/rolling_restart.slow': ['4.2.5'],
   'safety/rolling_restart/upgrade': ['3.13.7'],

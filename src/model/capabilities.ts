@@ -411,6 +411,10 @@ const capabilities = {
   restrictedLocalUris: {since: ['4.3.8', '4.4.1'], source: 'rabbit_access_control.erl'},
   /** A quorum queue withholds a message that is published with an `x-opt-delivery-time` in the future. */
   delayedMessages: {since: '4.4', source: 'release notes of 4.4.0'},
+  /** A STOMP client has no channel, and its publishes add to no counter of an exchange or a queue. */
+  nativeStomp: {since: '4.4', source: 'rabbit_stomp_processor.erl'},
+  /** A STOMP connection is missing from connection tracking, and ignores the connection limit of its user. */
+  unblockableStomp: {since: '4.4', before: '4.4.1', source: 'rabbit_stomp_processor.erl, rabbit_stomp_reader.erl'},
 
   /** `cluster_status` shows CPU cores. */
   cliCpuCores: {since: ['3.10.18', '3.11.9'], source: 'deps/rabbitmq_cli'},
@@ -527,6 +531,10 @@ export const listFeaturesOfPath = (path: string): FeatureName[] =>
 
 /** Whether `testedVersions` has a RabbitMQ version of the same release series, such as 4.2, as `version`. */
 export const isTested = (version: string): boolean => testedVersions.map(seriesOf).includes(seriesOf(version))
+
+/** Whether a version belongs to a later release series than all `testedVersions`. */
+export const isFutureSeries = (version: string): boolean =>
+  !testedVersions.some((tested) => isAtLeast(tested, seriesOf(version)))
 
 /** Returns the release series of a version, such as `4.3` for `4.3.6`. */
 export const seriesOf = (version: string): string => version.split('.', 2).join('.')

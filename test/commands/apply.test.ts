@@ -320,7 +320,7 @@ describe('apply --replace of an exchange', () => {
 
   it.each([
     ['has had publishers in the last ten minutes', idle, 'basic'],
-    ['has no publish statistics (rates_mode is none)', {}, 'none'],
+    ['has no reliable publish statistics (rates_mode is none)', {}, 'none'],
   ])('states in the plan that it %s', async (trigger, fields, mode) => {
     const broker = new FakeBroker()
     broker.addExchange('a', 'fanout', fields)

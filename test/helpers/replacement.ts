@@ -26,9 +26,10 @@ export const createJournal = (overrides: Partial<Journal> = {}): Journal => ({
   ...overrides,
 })
 
-/** Creates the statistics of an exchange whose counter last rose at a `clock.now()` time, by default a minute ago. */
-export function createPublishStatistics(publishedAt = clock.now() - 60_000) {
+/** Creates the statistics of an exchange whose counter rose at these `clock.now()` times, by default a minute ago. */
+export function createPublishStatistics(publishedAt = clock.now() - 60_000, ...earlier: number[]) {
+  const countAt = (timestamp: number) => 1 + [publishedAt, ...earlier].filter((time) => timestamp >= time).length
   const timestamps = Array.from({length: 301}, (_, index) => clock.now() - index * 2000)
-  const samples = timestamps.map((timestamp) => ({timestamp, sample: timestamp >= publishedAt ? 2 : 1}))
-  return {message_stats: {publish_in: 2, publish_in_details: {samples}}}
+  const samples = timestamps.map((timestamp) => ({timestamp, sample: countAt(timestamp)}))
+  return {message_stats: {publish_in: 2 + earlier.length, publish_in_details: {samples}}}
 }

@@ -87,8 +87,10 @@ function formatRiskAdvice([risk]: readonly Risk[]): string | undefined {
   return remedy && escapeLineForTerminal(`To avoid the risk to ${risk.kind} '${risk.name}', ${remedy}.`)
 }
 
-const defaultExchangeAdvice =
-  'The default exchange may have had publishers in the last ten minutes, so every user who may write to it must be blocked. To avoid that, stop them and wait.'
+const formatDefaultExchangeAdvice = ({effects: {blindSpot}}: Change): string =>
+  blindSpot
+    ? `Every user who may write to the default exchange must be blocked, because ${blindSpot}.`
+    : 'The default exchange may have had publishers in the last ten minutes, so every user who may write to it must be blocked. To avoid that, stop them and wait.'
 
 /** An existing file may be the only way to roll back an earlier command. */
 function assertNewUndoFile(file: string): void {
@@ -322,10 +324,10 @@ export class PlanRunner {
     if (blocker !== undefined)
       return new NothingChanged(endSentence(blocker), 'differs', {notes: advice ? [advice] : []})
     const reason = `the plan needs ${formatList(missingFlags, requiredFlags.length)}`
-    const isByPermission =
-      missingFlags.includes('--disconnect') && comparison.plan.changes.some(({effects}) => effects.blocksPermittedUsers)
+    const byPermission =
+      missingFlags.includes('--disconnect') && comparison.plan.changes.find(({effects}) => effects.blocksPermittedUsers)
     return new NothingChanged(`${reason}.${advice ? ` ${advice}` : ''}`, 'differs', {
-      notes: isByPermission ? [defaultExchangeAdvice] : [],
+      notes: byPermission ? [formatDefaultExchangeAdvice(byPermission)] : [],
     })
   }
 

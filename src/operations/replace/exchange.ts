@@ -1,5 +1,4 @@
 import * as bulk from '../../client/api/definitions/bulk.js'
-import {fetchIdleMs} from '../../client/api/exchanges/idle_time.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
 import {findSetting} from '../../client/api/nodes/environment.js'
 import * as permissions from '../../client/api/permissions/index.js'
@@ -12,28 +11,35 @@ import {toCanonicalJson} from '../../lib/json.js'
 import {QueueUnavailable} from '../../model/queue_counts.js'
 import type {Exchange} from '../../model/topology.js'
 import type {ResourceRef} from '../state/counts.js'
-import {listAmqp10Publishers} from '../state/publishers.js'
+import {listAmqp10Publishers, readCounter} from '../state/publishers.js'
 import {copyBindings, copyMissingBindings, listBindingCopies} from './bindings.js'
 import {createIncompleteError, createRedeclaredError, LeaseLostError} from './errors.js'
 import {type AbortOutcome, type ReplacementItem, type ResourceDefinition, temporaryObjectName} from './item.js'
 
-type ItemCheck = (item: ReplacementItem) => Promise<void>
+interface ExchangeOptions {
+  /** May throw to keep the old exchange. It runs before the deletion, and again if a retry delays that. */
+  check?: ((item: ReplacementItem) => Promise<void>) | undefined
+  isResumed?: boolean
+}
 
 /**
  * Replaces an exchange and preserves its bindings and topic permissions. It can be called again after an interruption,
  * and requires the administrator tag.
  *
- * @param check may throw to keep the old exchange. It runs before the deletion, and again if a retry delays that.
  * @throws ToolError after a rollback, if the broker rejects the new exchange or one of its bindings, or (2) if the
  *   exchange may have publishers and `item.allowsLoss` is not set
  * @throws IncompleteReplacementError (3) if the rollback fails too
  */
-export async function replaceExchange(client: HttpClient, item: ReplacementItem, check?: ItemCheck): Promise<void> {
+export async function replaceExchange(
+  client: HttpClient,
+  item: ReplacementItem,
+  options: ExchangeOptions = {},
+): Promise<void> {
   try {
     const exchange = await exchanges.find(client, item.vhost, item.name)
     if (exchange && !matchesExchange(exchange, item.to)) {
       if (!matchesExchange(exchange, item.from)) throw createRedeclaredError(item)
-      await saveAndDelete(client, item, check)
+      await saveAndDelete(client, item, options)
     }
     await redeclareWithBindings(client, item, item.to)
   } catch (error) {
@@ -63,11 +69,15 @@ export function matchesExchange(exchange: Exchange | undefined, definition: Reso
 }
 
 /** Describes the risk from an exchange's publishers; `undefined` if it has had none for ten minutes. */
-export async function describePublishers(client: HttpClient, exchange: ResourceRef): Promise<string | undefined> {
-  const idleMs = await fetchIdleMs(client, exchange)
+export async function describePublishers(
+  client: HttpClient,
+  exchange: ResourceRef,
+  isResumed = false,
+): Promise<string | undefined> {
+  const {hasRisen, blindSpot} = await readCounter(client, exchange, isResumed)
   const loss = 'may lose the messages published during the replacement: stop any publishers, then accept this risk'
-  if (idleMs === 'unknown') return `has no publish statistics (rates_mode is none), and ${loss}`
-  if (Number.isFinite(idleMs)) return `has had publishers in the last ten minutes, and ${loss}`
+  if (hasRisen) return `has had publishers in the last ten minutes, and ${loss}`
+  if (blindSpot) return `has no reliable publish statistics (${blindSpot}), and ${loss}`
   // From 3.12, an exchange does not count MQTT publishes (seen on 4.2.5).
   if ((await findSetting(client, 'exchange', 'rabbitmq_mqtt')) === exchange.name)
     return `may have MQTT publishers, and ${loss}`
@@ -78,7 +88,11 @@ export async function describePublishers(client: HttpClient, exchange: ResourceR
 
 const toTemporaryExchange = (item: ReplacementItem) => ({...item, name: temporaryObjectName(item)})
 
-async function saveAndDelete(client: HttpClient, item: ReplacementItem, check?: ItemCheck): Promise<void> {
+async function saveAndDelete(
+  client: HttpClient,
+  item: ReplacementItem,
+  {check, isResumed}: ExchangeOptions,
+): Promise<void> {
   const tempExchange = toTemporaryExchange(item)
   // The temporary exchange has the new type, so that the broker rejects an invalid binding before anything is deleted.
   const declaration = {...(item.to as exchanges.ExchangeDeclaration), auto_delete: false}
@@ -91,7 +105,7 @@ async function saveAndDelete(client: HttpClient, item: ReplacementItem, check?: 
     await copyMissingBindings(client, item, tempExchange.name)
     await assertBindingsVisible(client, item.vhost)
     await check?.(item)
-    const risk = item.allowsLoss ? undefined : await describePublishers(client, item)
+    const risk = item.allowsLoss ? undefined : await describePublishers(client, item, isResumed)
     if (risk) throw new ToolError(`the exchange '${item.name}' ${risk} with --allow-data-loss.`, 'differs')
   })
   await ignoreNotFound(exchanges.remove(client.withGuard(guard), item.vhost, item.name))

@@ -211,7 +211,7 @@ async function replaceItems(run: ReplacementRun, options: ProgressOptions) {
   for (const item of run.journal.items.filter(({kind}) => kind === 'exchange')) {
     if (options.signal?.aborted) break
     try {
-      await replaceExchange(client, item, options.checkExchange)
+      await replaceExchange(client, item, {check: options.checkExchange, isResumed: run.isRecovered})
       onItemDone(item)
     } catch (error) {
       if (!(error instanceof ToolError)) throw error

@@ -1,7 +1,6 @@
 import * as permissions from '../../../client/api/permissions/index.js'
 import {isTiedToClient} from '../../../client/api/queues/request.js'
 import * as session from '../../../client/api/session/index.js'
-import {hasRates} from '../../../client/api/statistics.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {groupBy} from '../../../lib/collections.js'
@@ -13,16 +12,17 @@ import {countOf} from '../../../model/queue_counts.js'
 import type {QueueRecord, VhostState} from '../../../model/vhost_state.js'
 import {listBlockedUsers} from '../../replace/block_clients.js'
 import {describePublishers} from '../../replace/exchange.js'
-import {listJournals} from '../../replace/journal.js'
+import {type Journal, listJournals} from '../../replace/journal.js'
 import {listShovels, mustStop} from '../../replace/shovels.js'
 import {type ClientFacts, fetchClientFacts} from '../../state/activity.js'
 import {findOwnerConnection, listConnections, listPublishers} from '../../state/clients.js'
 import {
+  describeUnblockableStomp,
+  describeUnknownPublishers,
   findPublishers,
   hasPublishesAfter,
   type Publishers,
   remainingPublishers,
-  unknownPublishers,
 } from '../../state/publishers.js'
 import {exchange} from '../kinds/index.js'
 import {quote} from '../load/naming.js'
@@ -61,17 +61,19 @@ export async function fetchClientEffects(
   {loaded, acceptsAllRisks, ignoresUnseenPublishers}: ClientOptions,
 ) {
   const {vhost} = before.facts
+  const replacements = changes.filter(replacesQueue)
+  const journals = await fetchJournals(client)
+  const isResumed = replacements.every((change) => isInJournal(journals, change))
   const [{activities, declarations: current}, directPublishers, absentUsers] = await Promise.all([
     loaded ?? fetchClientFacts(client, before),
-    findPublishers(client, {vhost, name: ''}),
-    listUsersBlockedByOtherRuns(client, vhost),
+    findPublishers(client, {vhost, name: ''}, isResumed),
+    listUsersBlockedByOtherRuns(client, vhost, journals),
   ])
   const directUsers = ignoresUnseenPublishers
     ? await listSeenUsers(client, vhost, directPublishers)
     : listUsers(directPublishers)
   const blocksPermittedUsers = directUsers.some((user) => !directPublishers.connected.includes(user))
   const otherUsers = [...directUsers, ...absentUsers.map(({user}) => user)]
-  const replacements = changes.filter(replacesQueue)
   const publisherRisk = acceptsAllRisks
     ? undefined
     : await describeRemainingPublishers(client, vhost, directPublishers, replacements)
@@ -88,7 +90,7 @@ export async function fetchClientEffects(
   const listSourceBindings = (change: Change) =>
     listSourcesWithWorkers(change).flatMap(({name}) => bindingsByQueue.get(name) ?? [])
   const sourceExchanges = new Set(replacements.flatMap(listSourceBindings).map(({source}) => source))
-  const sourcePublishers = await listIndirectPublishers(client, vhost, sourceExchanges)
+  const sourcePublishers = await listIndirectPublishers(client, vhost, sourceExchanges, isResumed)
   const mayBlock = otherUsers.length > 0 || [...activities.values()].some(({users}) => users.length > 0)
   const subscriptions = mayBlock ? await fetchSubscriptionUsers(client, before, activities) : []
   return (change: Change): Effects & {queueUsers: QueueUsers} => {
@@ -103,7 +105,7 @@ export async function fetchClientEffects(
     const subscription = subscriptions.find((each) => each.users.some((user) => users.includes(user)))?.name
     return {
       queueUsers: {users, receivers: activity?.users ?? [], subscription, publisherRisk},
-      ...(blocksPermittedUsers && {blocksPermittedUsers}),
+      ...(blocksPermittedUsers && {blocksPermittedUsers, blindSpot: directPublishers.blindSpot}),
       hasReceivers: (activity?.users.length ?? 0) + absentUsers.length > 0,
       blockedSources: new Map(sources.map((source) => [source.name, source.consumerCount])),
       ...(activity && predictBehaviour(before.queueState(name), after.queueState(name), activity, declarations)),
@@ -111,11 +113,24 @@ export async function fetchClientEffects(
   }
 }
 
+const fetchJournals = async (client: HttpClient): Promise<Journal[]> =>
+  (await listJournals(client)).map(({journal}) => journal)
+
+const isInJournal = (journals: readonly Journal[], {kind, item}: Change): boolean =>
+  journals.some(
+    ({vhost, items}) =>
+      vhost === item.vhost && items.some((each) => each.kind === kind.name && each.name === item.name),
+  )
+
 const listUsers = ({permitted, connected}: Publishers): string[] =>
   permitted === 'unknown' ? connected : [...permitted, ...connected]
 
-async function listSeenUsers(client: HttpClient, vhost: string, {isActive, connected}: Publishers): Promise<string[]> {
-  const seen = isActive ? await listPublishers(client, vhost, await hasRates(client)) : []
+async function listSeenUsers(
+  client: HttpClient,
+  vhost: string,
+  {isActive, isCounted, connected}: Publishers,
+): Promise<string[]> {
+  const seen = isActive ? await listPublishers(client, vhost, isCounted) : []
   return [...connected, ...seen.map(({user}) => user)]
 }
 
@@ -126,19 +141,31 @@ async function describeRemainingPublishers(
   publishers: Publishers,
   replacements: readonly Change[],
 ): Promise<string | undefined> {
-  if (publishers.permitted === 'unknown') return unknownPublishers
+  if (publishers.permitted === 'unknown') return describeUnknownPublishers(publishers.blindSpot)
+  const unblockable = await describeUnblockableStomp(client)
+  if (unblockable) return unblockable
   if (!publishers.isActive || listUsers(publishers).length > 0) return undefined
   const items = replacements.map(toRiskObject)
   const shovels = (await listShovels(client, items).catch(ignoreStatus(401, 403))) ?? []
   if (shovels.some((shovel) => items.some((item) => mustStop(shovel, item)))) return undefined
-  return (await hasPublishesAfter(client, {vhost, name: ''}, clock.now())) ? remainingPublishers : undefined
+  const isPublishedTo = await hasPublishesAfter(client, {vhost, name: ''}, clock.now(), true)
+  return isPublishedTo ? `${remainingPublishers}, then wait twice as long as their longest pause` : undefined
 }
 
 /** An exchange does not count the messages that another exchange routes to it, so every connected publisher is listed. */
-async function listIndirectPublishers(client: HttpClient, vhost: string, exchanges: Set<string>): Promise<string[]> {
+async function listIndirectPublishers(
+  client: HttpClient,
+  vhost: string,
+  exchanges: Set<string>,
+  isResumed: boolean,
+): Promise<string[]> {
   if (exchanges.size === 0) return []
-  const connected = await listPublishers(client, vhost, await hasRates(client))
-  const counted = await mapConcurrently(exchanges, (name) => findPublishers(client, {vhost, name}))
+  const counted = await mapConcurrently(exchanges, (name) => findPublishers(client, {vhost, name}, isResumed))
+  const connected = await listPublishers(
+    client,
+    vhost,
+    counted.every(({isCounted}) => isCounted),
+  )
   return [...connected.map(({user}) => user), ...counted.flatMap(listUsers)]
 }
 
@@ -162,8 +189,12 @@ const isTemporarySubscription = (queue: QueueRecord) =>
   isTiedToClient(queue) && (/^(mqtt|stomp)-subscription-/.test(queue.name) || countOf(queue) !== 0)
 
 /** The clients of these users appear in no list now, but reconnect as soon as they are unblocked. */
-async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): Promise<{user: string}[]> {
-  const journaled = (await listJournals(client)).flatMap(({journal}) => journal.blockedUsers)
+async function listUsersBlockedByOtherRuns(
+  client: HttpClient,
+  vhost: string,
+  journals: readonly Journal[],
+): Promise<{user: string}[]> {
+  const journaled = journals.flatMap(({blockedUsers}) => blockedUsers)
   const blocked = (await listBlockedUsers(client, journaled).catch(ignoreStatus(401, 403))) ?? journaled
   const grants = blocked.length > 0 ? await permissions.listInVhost(client, vhost).catch(ignoreStatus(401, 403)) : []
   return blocked.filter(({user}) => grants?.some((grant) => grant.user === user) ?? true)
@@ -172,10 +203,11 @@ async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): P
 /** Returns a clause that says which clients may lose messages during a replacement, or `undefined`. */
 export async function describeClientLosses(
   client: HttpClient,
-  {kind, item}: Change,
+  change: Change,
   {users, receivers, subscription, publisherRisk}: QueueUsers,
 ) {
-  if (kind === exchange) return describePublishers(client, toResourceRef(item))
+  if (change.kind === exchange)
+    return describePublishers(client, toResourceRef(change.item), isInJournal(await fetchJournals(client), change))
   const caller = await session.whoami(client)
   if (receivers.includes(caller.name))
     return `has clients of ${caller.name} that cannot be blocked and may lose messages, because you log in as ${caller.name} too: use another user`

@@ -77,6 +77,8 @@ export type Effects = Readonly<{
   blockedUsers?: string[]
   /** Whether `blockedUsers` has users only because they may write to a default exchange that is in use. */
   blocksPermittedUsers?: boolean
+  /** Why that default exchange counts as in use whatever its counter says, as a clause. */
+  blindSpot?: string | undefined
   /** Whether clients may consume from a replaced queue or poll it, so that disconnecting them may requeue messages. */
   hasReceivers?: boolean
   /** The user who gets all permissions in a new virtual host by creating it. */

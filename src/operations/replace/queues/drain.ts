@@ -71,7 +71,8 @@ export async function drainUntil(group: QueueGroup, member: QueueReplacement, is
     poll(drainAgain, {until: Boolean, intervalMs: 250, timeoutMs: drainTimeoutMs}),
   )
   if (isDrained) return
-  const channelNames = (await consumers.listOfQueue(client, item)).flatMap(({channel_details: {name}}) => name || [])
+  const remaining = await consumers.listOfQueue(client, item)
+  const channelNames = remaining.flatMap(({channel_details: channel}) => channel.name || channel.connection_name || [])
   const clientList = channelNames.length > 0 ? `: ${channelNames.slice(0, 5).join(', ')}` : ''
   const delayed = await describeDelayed(client, item, await fetchDepth(client, item))
   const reason = delayed ? `${delayed}: try again after the delay` : `clients still use it${clientList}`

@@ -5,10 +5,10 @@ import {ToolError} from '../../../lib/errors.js'
 import {fetchDepth} from '../../state/counts.js'
 import {
   countingDelayMs,
+  describeUnknownPublishers,
   findPublishers,
   hasPublishesAfter,
   remainingPublishers,
-  unknownPublishers,
 } from '../../state/publishers.js'
 import {quoteName} from '../journal.js'
 import {hasOldQueue} from './definition.js'
@@ -66,8 +66,8 @@ async function describeAnyPublisher(group: QueueGroup): Promise<string | undefin
 }
 
 async function describeUnblockedUser({client, vhost, context}: QueueGroup): Promise<string | undefined> {
-  const {permitted, connected} = await findPublishers(client, {vhost, name: ''})
-  if (permitted === 'unknown') return unknownPublishers
+  const {permitted, connected, blindSpot} = await findPublishers(client, {vhost, name: ''}, context.run.isRecovered)
+  if (permitted === 'unknown') return describeUnknownPublishers(blindSpot)
   const isUnblocked = (name: string) => context.run.journal.blockedUsers.every(({user}) => user !== name)
   // A closed channel can stay in the statistics for seconds.
   const connections = connected.some(isUnblocked) ? await listTracked(client, vhost) : []

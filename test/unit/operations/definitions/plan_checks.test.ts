@@ -434,6 +434,21 @@ describe('the replacement of a queue', () => {
     expect(await listRisks(queueReplacement)).toContain('still has publishers that cannot be blocked')
   })
 
+  it.each([
+    [[10, 30, 50], true],
+    [[45, 65, 85], false],
+    [[100, 300], true],
+    [[10], false],
+    [[2, 6, 12, 16], false],
+  ])('after publishes %j seconds ago, is a risk if nobody can be blocked: %s', async (ages, isRisk) => {
+    const times = ages.map((age) => clock.now() - age * 1000)
+    broker.responses.delete('/exchanges/amq.default')
+    broker.on(/^GET \/exchanges\/amq.default/, () => [200, {name: '', ...createPublishStatistics(...times)}])
+    expect((await listRisks(queueReplacement)).includes('longest pause')).toBe(isRisk)
+    broker.responses.set('/vhosts/permissions', [{user: 'web', write: '.*', read: ''}])
+    expect(await listRisks(queueReplacement)).toBe('')
+  })
+
   it('is a risk if the caller cannot list who may write to the active default exchange', async () => {
     setTags('policymaker', 'monitoring')
     expect(await listRisks(queueReplacement)).toBe('')
