@@ -415,6 +415,8 @@ const capabilities = {
   nativeStomp: {since: '4.4', source: 'rabbit_stomp_processor.erl'},
   /** A STOMP connection is missing from connection tracking, and ignores the connection limit of its user. */
   unblockableStomp: {since: '4.4', before: '4.4.1', source: 'rabbit_stomp_processor.erl, rabbit_stomp_reader.erl'},
+  /** The value of a global parameter has at most 128 KiB, unless `runtime_parameters.global.max_value_size` is set. */
+  globalParameterLimit: {since: '4.4.1', source: 'rabbit_runtime_parameters.erl'},
 
   /** `cluster_status` shows CPU cores. */
   cliCpuCores: {since: ['3.10.18', '3.11.9'], source: 'deps/rabbitmq_cli'},

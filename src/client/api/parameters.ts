@@ -158,7 +158,8 @@ export async function listGlobalByPrefix(client: HttpClient, prefix: string): Pr
 const ifReadable = <T>(request: Promise<T>) =>
   request.catch(ignoreError(UnexpectedResponse)).catch(ignoreError(TooLarge))
 
-function isPlain(value: Json, depth = 0): boolean {
+/** Whether an untrusted value is safe to walk recursively. */
+export function isPlain(value: Json, depth = 0): boolean {
   if (!isObject(value) && !Array.isArray(value)) return true
   const hasOwnFields = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype
   return depth < 50 && hasOwnFields && Object.values(value).every((child) => isPlain(child, depth + 1))

@@ -7,6 +7,7 @@ import {formatList} from '../../lib/text.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
 import {type ChecksumStore, computeChecksum, createPolicyStore, createUserStore} from '../checksums.js'
 import type {ReplacementItem} from './item.js'
+import {decodeJournal} from './journal_encoding.js'
 import {isJournal, isJournalName, isName} from './journal_schema.js'
 
 /**
@@ -78,7 +79,8 @@ export async function readJournals(
 
 function parseJournal(name: string, value: Json): StoredJournal | undefined {
   if (!isJournalName(name) || !isObject(value) || !isName(value.vhost)) return undefined
-  if (isJournal(value)) return {name, journal: value as Journal}
+  const journal = decodeJournal(value)
+  if (isJournal(journal)) return {name, journal: journal as Journal}
   return {name, journal: {vhost: value.vhost, items: [], blockedUsers: []}, hasUnknownFormat: true}
 }
 

@@ -23,6 +23,7 @@ import {
   listJournals,
   type StoredJournal,
 } from './journal.js'
+import {encodeJournal} from './journal_encoding.js'
 import {Lease, waitForLeaseRelease} from './lease.js'
 import type {UnfinishedRun} from './recovery.js'
 import {runTestShovel} from './shovels.js'
@@ -139,10 +140,10 @@ export class ReplacementRun {
     await this.#lastWrite
   }
 
-  #write = (journal: Journal) =>
+  #write = async (journal: Journal) =>
     parameters.setGlobal(this.client, {
       name: this.name,
-      value: omitUndefined({...journal, owner: this.#lease.owner}),
+      value: await encodeJournal({...omitUndefined(journal), vhost: journal.vhost, owner: this.#lease.owner}),
     })
 
   /**

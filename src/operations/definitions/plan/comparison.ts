@@ -29,6 +29,7 @@ import {withSupportBlockers} from './broker_support.js'
 import {listDependencies, listRestrictedExchanges} from './dependencies.js'
 import {type AnalysisOptions, analyseChanges} from './effects.js'
 import {ItemFilter} from './item_filter.js'
+import {withJournalBlockers} from './journal_size.js'
 import {fetchLiveState, type LiveState, toResourceRef} from './live_state.js'
 import {
   type Change,
@@ -110,7 +111,7 @@ export async function compareWithBroker(
     ),
     options,
   )
-  const amqp10 = await analyseAmqp10Clients(client, analysis.changes)
+  const amqp10 = await analyseAmqp10Clients(client, await withJournalBlockers(client, analysis.changes))
   const {changes, ...shovels} = await analyseShovels(client, listedItems, amqp10.changes)
   const {recoveries, notes: journalNotes} = await planRecoveries(
     client,
