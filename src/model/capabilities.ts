@@ -415,6 +415,11 @@ const capabilities = {
   nativeStomp: {since: '4.4', source: 'rabbit_stomp_processor.erl'},
   /** A STOMP connection is missing from connection tracking, and ignores the connection limit of its user. */
   unblockableStomp: {since: '4.4', before: '4.4.1', source: 'rabbit_stomp_processor.erl, rabbit_stomp_reader.erl'},
+  /**
+   * Changing or clearing the permissions of a user, or setting other topic permissions, closes that user's connections to
+   * the virtual host. An import does so too.
+   */
+  closingOnPermissionChange: {since: ['4.3.9', '4.4.2'], source: 'rabbit_auth_backend_internal.erl'},
   /** The value of a global parameter has at most 128 KiB, unless `runtime_parameters.global.max_value_size` is set. */
   globalParameterLimit: {since: '4.4.1', source: 'rabbit_runtime_parameters.erl'},
 

@@ -24,6 +24,7 @@ export const riskCauses = {
   'alternate-exchange': 'unroutable messages are no longer kept by an alternate exchange',
   federation: 'exchange federation links restart or stop, which may delete their buffered messages',
   shovel: 'a shovel stops, which deletes the queue in which it buffers the messages of its source exchange',
+  disconnection: 'an exclusive or auto-delete queue is deleted when the broker disconnects its user',
   replacement: 'messages may be lost during the replacement',
   'topic-permissions':
     'topic permissions are deleted with their exchange, so users are unrestricted if it is declared again',
@@ -55,6 +56,7 @@ export const riskRemedies: Record<RiskCause, string | undefined> = {
   'alternate-exchange': 'keep a queue without limits behind its alternate exchange',
   federation: 'check that its buffer queues on the upstreams are empty',
   shovel: 'check the route with describe_exchange',
+  disconnection: 'let its client empty it, or stop that client first',
   replacement: undefined,
   'topic-permissions': 'keep it, or have an administrator clear its topic permissions and delete it',
 }

@@ -1,3 +1,4 @@
+import type {BindingIdentity} from '../../client/api/bindings/index.js'
 import * as bulk from '../../client/api/definitions/bulk.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
 import {findSetting} from '../../client/api/nodes/environment.js'
@@ -6,8 +7,9 @@ import {listWithUnknownBindings} from '../../client/api/queues/unavailable.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {runCheck} from '../../client/http/revalidation.js'
-import {ToolError} from '../../lib/errors.js'
+import {isTransient, ToolError} from '../../lib/errors.js'
 import {toCanonicalJson} from '../../lib/json.js'
+import {mapConcurrently} from '../../lib/parallel.js'
 import {QueueUnavailable} from '../../model/queue_counts.js'
 import type {Exchange} from '../../model/topology.js'
 import type {ResourceRef} from '../state/counts.js'
@@ -20,6 +22,8 @@ interface ExchangeOptions {
   /** May throw to keep the old exchange. It runs before the deletion, and again if a retry delays that. */
   check?: ((item: ReplacementItem) => Promise<void>) | undefined
   isResumed?: boolean
+  /** Stores the journal, which contains the item. */
+  saveJournal: () => Promise<void>
 }
 
 /**
@@ -33,7 +37,7 @@ interface ExchangeOptions {
 export async function replaceExchange(
   client: HttpClient,
   item: ReplacementItem,
-  options: ExchangeOptions = {},
+  options: ExchangeOptions,
 ): Promise<void> {
   try {
     const exchange = await exchanges.find(client, item.vhost, item.name)
@@ -91,7 +95,7 @@ const toTemporaryExchange = (item: ReplacementItem) => ({...item, name: temporar
 async function saveAndDelete(
   client: HttpClient,
   item: ReplacementItem,
-  {check, isResumed}: ExchangeOptions,
+  {check, isResumed, saveJournal}: ExchangeOptions,
 ): Promise<void> {
   const tempExchange = toTemporaryExchange(item)
   // The temporary exchange has the new type, so that the broker rejects an invalid binding before anything is deleted.
@@ -99,8 +103,12 @@ async function saveAndDelete(
   await exchanges.declare(client, item.vhost, tempExchange.name, declaration)
   await copyBindings(client, item, tempExchange.name)
   const guard = await runCheck(client, async () => {
-    for (const {user, write, read} of await listTopicGrants(client, item))
-      await permissions.setTopic(client, item.vhost, user, {exchange: tempExchange.name, write, read})
+    // A copy on the temporary exchange would disconnect their users from 4.3.9 on.
+    const grants = [...(item.topicPermissions ?? []), ...(await listTopicGrants(client, item))]
+    if (grants.length > 0) {
+      item.topicPermissions = keepLastByUser(grants).map(({user, write, read}) => ({user, write, read}))
+      await saveJournal()
+    }
     // Bindings may have been added in the meantime.
     await copyMissingBindings(client, item, tempExchange.name)
     await assertBindingsVisible(client, item.vhost)
@@ -126,15 +134,40 @@ async function redeclareWithBindings(client: HttpClient, item: ReplacementItem, 
     return
   }
   // Without the topic permissions, users could publish with any routing key.
-  const grants = (await listTopicGrants(client, tempExchange)).map((grant) => ({...grant, exchange: name}))
-  // The exchange drops published messages until it has its bindings.
-  const bindingCopies = (await listBindingCopies(client, tempExchange, name)).map(({new: copy}) => copy)
-  await bulk.createAll(client, {exchanges: [exchange], topic_permissions: grants, bindings: bindingCopies})
-  // Bindings may have been added to the temporary exchange in the meantime, and the broker may have skipped some.
-  await copyBindings(client, tempExchange, name)
+  // rmqctl 2.0.0 and earlier kept them on the temporary exchange.
+  const copies = await listTopicGrants(client, tempExchange)
+  const saved = keepLastByUser([...copies, ...(await listJournaledGrants(client, item))])
+  const grants = saved.map((grant) => ({...grant, vhost, exchange: name}))
+  const listCopies = async () => (await listBindingCopies(client, tempExchange, name)).map(({new: copy}) => copy)
+  const restore = async (bindings: BindingIdentity[]): Promise<void> => {
+    try {
+      // The exchange drops published messages until it has its bindings.
+      await bulk.createAll(client, {exchanges: [exchange], topic_permissions: grants, bindings})
+      // Bindings may have been added to the temporary exchange in the meantime, and the broker may have skipped some.
+      await copyBindings(client, tempExchange, name)
+    } catch (error) {
+      // From 4.3.9 on, the topic permissions disconnect their users, whose auto-delete queues then vanish.
+      const remaining = error instanceof ToolError && !isTransient(error) ? await listCopies() : bindings
+      if (remaining.length >= bindings.length) throw error
+      await restore(remaining)
+    }
+  }
+  await restore(await listCopies())
   await assertBindingsVisible(client, vhost)
-  for (const {user} of grants) await permissions.clearTopics(client, vhost, user, tempExchange.name)
+  for (const {user} of copies) await permissions.clearTopics(client, vhost, user, tempExchange.name)
   await ignoreNotFound(exchanges.remove(client, vhost, tempExchange.name))
+}
+
+const keepLastByUser = <T extends {user: string}>(grants: readonly T[]): T[] => [
+  ...new Map(grants.map((grant) => [grant.user, grant])).values(),
+]
+
+/** Omits the users who have been deleted since, for whom an import would fail. */
+async function listJournaledGrants(client: HttpClient, {topicPermissions = []}: ReplacementItem) {
+  const found = await mapConcurrently(topicPermissions, ({user}) =>
+    ignoreNotFound(permissions.listTopicsForUser(client, user)),
+  )
+  return topicPermissions.filter((_, index) => found[index])
 }
 
 const listTopicGrants = async (client: HttpClient, {vhost, name}: ReplacementItem): Promise<permissions.TopicGrant[]> =>

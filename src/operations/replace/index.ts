@@ -211,7 +211,11 @@ async function replaceItems(run: ReplacementRun, options: ProgressOptions) {
   for (const item of run.journal.items.filter(({kind}) => kind === 'exchange')) {
     if (options.signal?.aborted) break
     try {
-      await replaceExchange(client, item, {check: options.checkExchange, isResumed: run.isRecovered})
+      await replaceExchange(client, item, {
+        check: options.checkExchange,
+        isResumed: run.isRecovered,
+        saveJournal: run.saveJournal,
+      })
       onItemDone(item)
     } catch (error) {
       if (!(error instanceof ToolError)) throw error

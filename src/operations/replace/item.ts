@@ -31,6 +31,8 @@ export type ReplacementItem = {
   hadAmqp10Clients?: boolean
   /** The bindings of an unavailable queue that is deleted with its messages, kept until the new queue has them. */
   bindings?: BindingIdentity[]
+  /** The topic permissions of an exchange, which Khepri deletes with it. */
+  topicPermissions?: {user: string; write: string; read: string}[]
   /**
    * A declaration or deletion of this queue, or of its temporary queue, that may be in progress. It is recorded before
    * the request is sent, because an interrupted request can leave the queue broken. No message is moved into

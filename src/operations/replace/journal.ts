@@ -101,7 +101,9 @@ export const checksumOf = ({name, journal}: StoredJournal): string =>
  * administrators may make, so that a policymaker cannot forge it.
  */
 export const checksumStoreOf = (client: HttpClient, {name, journal}: StoredJournal): ChecksumStore =>
-  journal.blockedUsers.length > 0 || journal.defaultType !== undefined
+  journal.blockedUsers.length > 0 ||
+  journal.defaultType !== undefined ||
+  journal.items.some((item) => item.topicPermissions)
     ? createUserStore(client, name)
     : createPolicyStore(client, journal.vhost, name)
 

@@ -23,6 +23,7 @@ const itemFields = [
   'discardsIfUnavailable',
   'hadAmqp10Clients',
   'bindings',
+  'topicPermissions',
   'pending',
 ]
 
@@ -46,7 +47,10 @@ function isBlockedUser(entry: JsonObject): boolean {
   return hasOnlyFields(entry, ['user', 'limit']) && isName(user) && (limit === null || isInteger(limit))
 }
 
-function isItem({kind, vhost, name, from, to, bindings = [], pending}: JsonObject): boolean {
+const isTopicPermission = ({user, write, read, ...otherFields}: JsonObject): boolean =>
+  isName(user) && typeof write === 'string' && typeof read === 'string' && Object.keys(otherFields).length === 0
+
+function isItem({kind, vhost, name, from, to, bindings = [], topicPermissions = [], pending}: JsonObject): boolean {
   if ((kind !== 'queue' && kind !== 'exchange') || !isName(name) || isRmqctlObject(name)) return false
   // The broker would strip the newlines and act on another object.
   if (/[\r\n]/.test(name)) return false
@@ -63,6 +67,7 @@ function isItem({kind, vhost, name, from, to, bindings = [], pending}: JsonObjec
     isDefinition(from) &&
     isDefinition(to) &&
     isListOf(bindings, isOwnBinding) &&
+    isListOf(topicPermissions, (grant) => kind === 'exchange' && isTopicPermission(grant)) &&
     (pending === undefined ||
       (isObject(pending) && hasOnlyFields(pending, ['action', 'queue']) && isOwnRequest(pending)))
   )

@@ -137,6 +137,8 @@ function listObjectSteps({item, exists, hasTemporaryObject}: InspectedObject, is
   if (item.pending) steps.push(`deletes queue '${item.pending.queue}' if it is half declared or half deleted`)
   for (const {source, routing_key: key, arguments: args} of item.bindings ?? [])
     steps.push(`binds ${subject} to exchange '${source}' with the key '${key}' and ${toCanonicalJson(args)}`)
+  for (const {user, ...patterns} of item.topicPermissions ?? [])
+    steps.push(`sets the topic permissions of user '${user}' on ${subject} to ${toCanonicalJson(patterns)}`)
   return steps
 }
 

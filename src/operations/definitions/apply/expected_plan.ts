@@ -52,7 +52,7 @@ const toComparablePlan = ({cluster, changes, recoveries = []}: JsonObject): Json
   cluster: cluster ?? '',
   // The plan may have been made by another user, who would have been the grantee.
   changes: (changes as JsonObject[]).map((change) => ({
-    ...omitFields(change, ['messages', 'consumers', 'queues', 'bindings', 'needs', 'behaviour']),
+    ...omitFields(change, ['messages', 'consumers', 'queues', 'bindings', 'needs', 'behaviour', 'disconnects']),
     grantee: 'grantee' in change,
   })),
 })

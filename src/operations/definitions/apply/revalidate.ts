@@ -15,6 +15,7 @@ import {fetchItems, itemKeyOf} from '../kinds/kind.js'
 import {listDifferences} from '../kinds/values.js'
 import {describeItem, quote} from '../load/naming.js'
 import {loadAffectedState} from '../plan/affected_state.js'
+import {analyseDisconnections, mayDisconnect} from '../plan/disconnections.js'
 import {fetchLinkRisks} from '../plan/links.js'
 import {fetchVhostContents} from '../plan/live_state.js'
 import type {Outcomes} from '../plan/outcomes.js'
@@ -91,6 +92,7 @@ function isAlreadyApplied({kind, action, item}: Change, liveItem: JsonObject | u
 export const checkRisks: Check = async (execution, changes) => {
   const {client} = execution
   await checkLinkRisks(execution, changes)
+  await checkDisconnections(execution, changes)
   // The policies of the plan end an idle period too. Waiting before the load keeps the counts of classic queues current.
   await awaitExactCounts(client, await observeDeletedQueues(client, changes, execution.idlePeriods))
   const since = clock.now()
@@ -108,6 +110,16 @@ const checkLinkRisks: Check = async (execution, changes) => {
   if (!refused) return
   for (const change of parameterChanges.filter(outcomes.isPending))
     outcomes.fail(change, describeNewRisk(change, refused))
+}
+
+/** Checks the temporary queues of the users whom `changes` disconnect. */
+const checkDisconnections: Check = async ({client, outcomes, allowsLoss, allowsAnyLoss}, changes) => {
+  if (allowsAnyLoss) return
+  const analysis = await analyseDisconnections(client, changes)
+  const refused = analysis.risks.find((risk) => !allowsLoss(risk))
+  if (!refused) return
+  for (const [index, change] of changes.entries())
+    if (analysis.changes[index]?.effects.disconnectedUsers) outcomes.fail(change, describeNewRisk(change, refused))
 }
 
 /** @param due the changes that are about to be applied */
@@ -193,7 +205,9 @@ class RepeatedChecks {
     this.#execution = {...execution, changes: [...new Set([...execution.changes, ...risks])]}
     this.#checkedAt = checkedAt
     this.#overwritingChanges = new Set(objects.filter(mayOverwrite))
-    const riskyChanges = risks.filter((change) => needsState(change) || change.kind === parameter)
+    const riskyChanges = risks.filter(
+      (change) => needsState(change) || change.kind === parameter || mayDisconnect(change),
+    )
     for (const group of groupValues(riskyChanges, vhostNameOf)) {
       const guard = this.#createGuard(group, checkRisks)
       for (const change of group) this.#riskGuards.set(change, guard)

@@ -1,5 +1,4 @@
 import * as permissions from '../../../client/api/permissions/index.js'
-import {isTiedToClient} from '../../../client/api/queues/request.js'
 import * as session from '../../../client/api/session/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
@@ -8,14 +7,13 @@ import {ignoreStatus} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {withDefaultType} from '../../../model/behaviour/clients.js'
 import {predictBehaviour} from '../../../model/behaviour/compare.js'
-import {countOf} from '../../../model/queue_counts.js'
-import type {QueueRecord, VhostState} from '../../../model/vhost_state.js'
+import type {VhostState} from '../../../model/vhost_state.js'
 import {listBlockedUsers} from '../../replace/block_clients.js'
 import {describePublishers} from '../../replace/exchange.js'
 import {type Journal, listJournals} from '../../replace/journal.js'
 import {listShovels, mustStop} from '../../replace/shovels.js'
 import {type ClientFacts, fetchClientFacts} from '../../state/activity.js'
-import {findOwnerConnection, listConnections, listPublishers} from '../../state/clients.js'
+import {listPublishers} from '../../state/clients.js'
 import {
   describeUnblockableStomp,
   describeUnknownPublishers,
@@ -24,6 +22,7 @@ import {
   type Publishers,
   remainingPublishers,
 } from '../../state/publishers.js'
+import {findHolders, isTemporarySubscription} from '../../state/subscriptions.js'
 import {exchange} from '../kinds/index.js'
 import {quote} from '../load/naming.js'
 import {toResourceRef} from './live_state.js'
@@ -92,7 +91,8 @@ export async function fetchClientEffects(
   const sourceExchanges = new Set(replacements.flatMap(listSourceBindings).map(({source}) => source))
   const sourcePublishers = await listIndirectPublishers(client, vhost, sourceExchanges, isResumed)
   const mayBlock = otherUsers.length > 0 || [...activities.values()].some(({users}) => users.length > 0)
-  const subscriptions = mayBlock ? await fetchSubscriptionUsers(client, before, activities) : []
+  const subscriptions = mayBlock ? before.queues.filter(isTemporarySubscription) : []
+  const holders = [...(await findHolders(client, vhost, subscriptions, (name) => activities.get(name)?.users ?? []))]
   return (change: Change): Effects & {queueUsers: QueueUsers} => {
     const name = String(change.item.name)
     const activity = activities.get(name)
@@ -102,7 +102,8 @@ export async function fetchClientEffects(
       ...(listSourceBindings(change).length > 0 ? sourcePublishers : []),
     ]
     const users = [...new Set([...(activity?.users ?? []), ...sourceUsers, ...otherUsers])]
-    const subscription = subscriptions.find((each) => each.users.some((user) => users.includes(user)))?.name
+    const [subscription] =
+      holders.find(([, each]) => each !== 'unknown' && each.some((user) => users.includes(user))) ?? []
     return {
       queueUsers: {users, receivers: activity?.users ?? [], subscription, publisherRisk},
       ...(blocksPermittedUsers && {blocksPermittedUsers, blindSpot: directPublishers.blindSpot}),
@@ -168,25 +169,6 @@ async function listIndirectPublishers(
   )
   return [...connected.map(({user}) => user), ...counted.flatMap(listUsers)]
 }
-
-/** An exclusive queue need not have a consumer, and that of an MQTT subscription with QoS 0 has none from 3.12 on. */
-async function fetchSubscriptionUsers(client: HttpClient, state: VhostState, activities: ClientFacts['activities']) {
-  const {vhost} = state.facts
-  const subscriptions = await mapConcurrently(
-    state.queues.filter(isTemporarySubscription),
-    async ({name, exclusive}) => {
-      const users = activities.get(name)?.users ?? []
-      return {name, users, owner: exclusive && users.length === 0 && (await findOwnerConnection(client, {vhost, name}))}
-    },
-  )
-  const connections = subscriptions.some(({owner}) => owner) ? await listConnections(client, vhost) : []
-  const usersByConnection = new Map<unknown, string[]>(connections.map(({name, user}) => [name, [user]]))
-  return subscriptions.map(({name, users, owner}) => ({name, users: usersByConnection.get(owner) ?? users}))
-}
-
-/** Nearly every AMQP application has a temporary queue, as for replies, so one of those counts only with messages. */
-const isTemporarySubscription = (queue: QueueRecord) =>
-  isTiedToClient(queue) && (/^(mqtt|stomp)-subscription-/.test(queue.name) || countOf(queue) !== 0)
 
 /** The clients of these users appear in no list now, but reconnect as soon as they are unblocked. */
 async function listUsersBlockedByOtherRuns(

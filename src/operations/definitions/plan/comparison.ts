@@ -27,6 +27,7 @@ import type {DesiredState} from '../load/desired_state.js'
 import {quote} from '../load/naming.js'
 import {withSupportBlockers} from './broker_support.js'
 import {listDependencies, listRestrictedExchanges} from './dependencies.js'
+import {analyseDisconnections} from './disconnections.js'
 import {type AnalysisOptions, analyseChanges} from './effects.js'
 import {ItemFilter} from './item_filter.js'
 import {withJournalBlockers} from './journal_size.js'
@@ -111,7 +112,8 @@ export async function compareWithBroker(
     ),
     options,
   )
-  const amqp10 = await analyseAmqp10Clients(client, await withJournalBlockers(client, analysis.changes))
+  const disconnections = await analyseDisconnections(client, await withJournalBlockers(client, analysis.changes))
+  const amqp10 = await analyseAmqp10Clients(client, disconnections.changes)
   const {changes, ...shovels} = await analyseShovels(client, listedItems, amqp10.changes)
   const {recoveries, notes: journalNotes} = await planRecoveries(
     client,
@@ -122,7 +124,9 @@ export async function compareWithBroker(
   const migrated = changes.map(({kind, item}) =>
     kind === queue ? findMigratedQueue?.(toResourceRef(item)) : undefined,
   )
-  const risks = [analysis, amqp10, shovels, ...recoveries, ...migrated].flatMap((each) => each?.risks ?? [])
+  const risks = [analysis, disconnections, amqp10, shovels, ...recoveries, ...migrated].flatMap(
+    (each) => each?.risks ?? [],
+  )
   const complete = (change: Change, index: number) =>
     withEffects(change, {...migrated[index]?.effects, hasRisk: risks.some((risk) => isRiskOf(change, risk))})
   const completed = await withCreatorGrants(client, listedItems, withVhostBehaviour(changes.map(complete), migrated))

@@ -79,6 +79,8 @@ export type Effects = Readonly<{
   blocksPermittedUsers?: boolean
   /** Why that default exchange counts as in use whatever its counter says, as a clause. */
   blindSpot?: string | undefined
+  /** The connected users whom the broker disconnects, because they are deleted or their permissions change. */
+  disconnectedUsers?: string[]
   /** Whether clients may consume from a replaced queue or poll it, so that disconnecting them may requeue messages. */
   hasReceivers?: boolean
   /** The user who gets all permissions in a new virtual host by creating it. */
@@ -284,7 +286,9 @@ const toDeletion = ({kind, item}: DefinitionItem, versions: readonly string[]): 
 function planChange(entry: DesiredItem, state: LiveState, versions: readonly string[]): Change | undefined {
   const {kind, item, redactedItem, isSecret} = entry
   const live = state.find(kind, item)
-  const differences = live ? listDifferences(kind.align?.(item, live) ?? item, live) : listInitialFields(kind, item)
+  const differences = live
+    ? listDifferences(kind.align?.(item, live) ?? item, live)
+    : listInitialFields(kind, item)
   if (live && differences.length === 0) return undefined
   const features = kind.listFeatures?.(item, live) ?? listItemFeatures(kind.category, toDefinition(kind, item))
   const blocker = [

@@ -51,7 +51,15 @@ const formatOptionalValue = (value: Json | undefined) => (value === undefined ? 
 
 function describeEffects(change: Change): string[] {
   const {action, kind} = change
-  const {queues = 0, outage, bindings = [], blockedUsers = [], shovels = [], grantee} = change.effects
+  const {
+    queues = 0,
+    outage,
+    bindings = [],
+    blockedUsers = [],
+    shovels = [],
+    grantee,
+    disconnectedUsers,
+  } = change.effects
   const losses = describeUsage(change)
   const effects: string[] = []
   if (queues > 0) effects.push(`${kind.name === 'vhost' ? 'deletes' : 'in effect on'} ${pluralize(queues, 'queue')}`)
@@ -63,6 +71,7 @@ function describeEffects(change: Change): string[] {
   if (change.effects.restrictedExchanges) effects.push('keeps the topic permissions')
   if (blockedUsers.length > 0)
     effects.push(`temporarily blocks clients of ${blockedUsers.join(', ')} from connecting to any vhost`)
+  if (disconnectedUsers) effects.push(`disconnects clients of ${disconnectedUsers.join(', ')}`)
   for (const {name} of shovels) effects.push(`temporarily deletes shovel ${name}`)
   return effects
 }

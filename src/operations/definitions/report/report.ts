@@ -129,7 +129,10 @@ const toRecoveryEntry = ({run, steps, needs}: Recovery): PlanEntry => ({
 const toChangeEntry = (change: Change, outcome: Outcome | undefined): PlanEntry => ({
   tone: change.action,
   mark: marks[change.action],
-  isDestructive: change.action === 'delete' || listNeeds(change).some((flag) => flag !== 'replace'),
+  isDestructive:
+    change.action === 'delete' ||
+    change.effects.disconnectedUsers !== undefined ||
+    listNeeds(change).some((flag) => flag !== 'replace'),
   kind: change.kind.name,
   title: formatTitle(change),
   details: describeChange(change),
@@ -255,7 +258,7 @@ const toRecoveryJson = ({run, steps}: Recovery, outcomes: Outcomes | undefined):
 
 function toChangeJson(change: Change): JsonObject {
   const {action, kind, differences, blocker} = change
-  const {messages, consumers, outage, queues, bindings, shovels, behaviour, grantee} = change.effects
+  const {messages, consumers, outage, queues, bindings, shovels, behaviour, grantee, disconnectedUsers} = change.effects
   const fields = differences.map((difference): JsonObject => {
     const redacted = redactDifference(change, difference)
     return 'from' in redacted || 'to' in redacted ? {...redacted} : {...redacted, changed: true}
@@ -266,6 +269,7 @@ function toChangeJson(change: Change): JsonObject {
     ...pickIdentityFields(change),
     fields,
     needs: listNeeds(change),
+    ...(disconnectedUsers && {disconnects: disconnectedUsers}),
     ...(shovels && {shovels: shovels.map((each) => ({...each}))}),
     ...(behaviour && {behaviour: behaviour.map((each) => ({...each}))}),
     ...omitUndefined({messages, consumers, outage, queues, bindings: bindings?.length, grantee, objection: blocker}),

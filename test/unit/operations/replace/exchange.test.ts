@@ -7,6 +7,7 @@ import {type ReplacementItem, temporaryObjectName} from '../../../../src/operati
 import {useFakeClock} from '../../../helpers/clock.js'
 import {createSilentContext} from '../../../helpers/context.js'
 import {FakeBroker} from '../../../helpers/fake_broker.js'
+import {notFound} from '../../../helpers/management.js'
 import {connectToMock} from '../../../helpers/mock_client.js'
 import {mockNetwork, omittedQueues} from '../../../helpers/network.js'
 import {createItem} from '../../../helpers/replacement.js'
@@ -27,7 +28,8 @@ beforeEach(() => {
   broker.bind('events', 'orders', 'paid')
 })
 
-const replace = () => replaceExchange(connectToMock(), item)
+const options = {saveJournal: async () => {}}
+const replace = () => replaceExchange(connectToMock(), {...item}, options)
 const listKeys = () => broker.bindings.filter(({source}) => source === 'events').map(({routing_key: key}) => key)
 
 /** Before 3.13, the API omits the bindings of such a queue. */
@@ -74,12 +76,44 @@ describe('replacing an exchange', () => {
     const grant = {user: 'app', vhost: '/', exchange: 'events', write: '^paid$', read: ''}
     const grants = [grant, {...grant, exchange: 'other', write: '.*'}]
     broker.on(/^GET .*topic-permissions/, () => [200, grants])
-    broker.on(/^PUT \/topic-permissions/, (body) => void grants.push({...grant, ...body}))
-    broker.on(/^(PUT|DELETE) \/topic-permissions/, () => [204])
+    broker.on(/^GET \/users\/app/, () => [200, []])
+    broker.once(deletion, () => void grants.shift())
     const imports: object[] = []
     broker.on(/^POST \/definitions/, (body) => void imports.push(body))
     await replace()
     expect(imports).toMatchObject([{topic_permissions: [grant], bindings: [{source: 'events', routing_key: 'paid'}]}])
+    expect(broker.writes.filter((write) => write.includes('permissions'))).toEqual([])
+  })
+
+  it('restores its topic permissions from the journal, except those of a deleted user', async () => {
+    const grants = ['app', 'deleted'].map((user) => ({user, vhost: '/', exchange: 'events', write: '^paid$', read: ''}))
+    broker.on(/^GET \/vhosts\/topic-permissions/, () => [200, grants])
+    broker.on(/^GET \/users\/deleted/, () => [404, notFound])
+    let journaled: unknown
+    broker.once(deletion, () => {
+      journaled = structuredClone([...broker.globalParameters.values()])
+      expect([...broker.users.keys()], 'the checksum is kept by an administrator').toHaveLength(1)
+      grants.length = 0
+    })
+    const imports: object[] = []
+    broker.on(/^POST \/definitions/, (body) => void imports.push(body))
+    await replaceAll(connectToMock(), createSilentContext().io, [{...item}])
+    expect(journaled).toMatchObject([
+      {items: [{topicPermissions: [{user: 'app', write: '^paid$'}, {user: 'deleted'}]}]},
+    ])
+    expect(imports).toMatchObject([{topic_permissions: [{user: 'app', exchange: 'events', write: '^paid$'}]}])
+  })
+
+  it('goes on if bound queues vanish during the import', async () => {
+    const names = ['a', 'b']
+    for (const name of names) broker.bind('events', broker.addQueue(name).name, name)
+    broker.on(/^POST \/definitions/, () =>
+      broker.deleteQueue(names.pop() ?? '')
+        ? [400, {error: 'bad_request', reason: '{resources_missing,[]}'}]
+        : undefined,
+    )
+    await replace()
+    expect([broker.exchanges.get('events')?.type, listKeys(), broker.leftovers]).toEqual(['fanout', ['paid'], []])
   })
 
   it('never makes the temporary exchange auto-delete', async () => {
@@ -87,7 +121,7 @@ describe('replacing an exchange', () => {
     broker.once(deletion, () => {
       declaration = broker.exchanges.get(temporary)
     })
-    await replaceExchange(connectToMock(), {...item, to: {...from, auto_delete: true}})
+    await replaceExchange(connectToMock(), {...item, to: {...from, auto_delete: true}}, options)
     expect(declaration).toMatchObject({auto_delete: false})
   })
 
