@@ -422,6 +422,10 @@ const capabilities = {
   closingOnPermissionChange: {since: ['4.3.9', '4.4.2'], source: 'rabbit_auth_backend_internal.erl'},
   /** The value of a global parameter has at most 128 KiB, unless `runtime_parameters.global.max_value_size` is set. */
   globalParameterLimit: {since: '4.4.1', source: 'rabbit_runtime_parameters.erl'},
+  /** A client may redeclare a stream with the same `x-max-age` in another unit. */
+  equivalentMaxAges: {since: '4.3.6', source: 'rabbit_amqqueue.erl'},
+  /** A stream can have `x-stream-initial-offset`, and a quorum queue `member-placement-tag`. Other types reject them. */
+  offsetAndPlacementSettings: {since: '4.4', source: 'rabbit_stream_queue.erl, rabbit_quorum_queue.erl'},
 
   /** `cluster_status` shows CPU cores. */
   cliCpuCores: {since: ['3.10.18', '3.11.9'], source: 'deps/rabbitmq_cli'},

@@ -35,14 +35,25 @@ const rejectedSince43: Readonly<Record<string, readonly string[]>> = {
   stream: redeliveryArguments,
 }
 
-/** Lists the arguments of a queue that RabbitMQ rejects only from 4.3 on. Empty if `version` is older. */
+/** The arguments that 4.4 has added, with the only queue type that accepts each. */
+const typesSince44 = new Map([
+  ['x-stream-initial-offset', 'stream'],
+  ['x-member-placement-tag', 'quorum'],
+])
+
+/** Lists the arguments of a queue that RabbitMQ rejects only from 4.3 or 4.4 on. Empty if `version` is older. */
 export function listRejectedArguments(type: string, args: JsonObject, version: string): string[] {
   if (!supports(version, 'strictQueueArguments')) return []
   const isClassicQueueV1 = (name: string) => name === 'x-queue-version' && Number(args[name]) === 1
   const isInvalidTimeout = (name: string) =>
     /^x-consumer-(disconnected-)?timeout$/.test(name) && !/^\d+$/.test(toCanonicalJson(args[name] ?? null))
+  const isOfOtherType = (name: string) =>
+    type in rejectedSince43 &&
+    (typesSince44.get(name) ?? type) !== type &&
+    supports(version, 'offsetAndPlacementSettings')
   return Object.keys(args).filter(
-    (name) => rejectedSince43[type]?.includes(name) || isClassicQueueV1(name) || isInvalidTimeout(name),
+    (name) =>
+      rejectedSince43[type]?.includes(name) || isOfOtherType(name) || isClassicQueueV1(name) || isInvalidTimeout(name),
   )
 }
 
@@ -52,6 +63,7 @@ const capabilitiesBySetting: readonly [RegExp, Capability][] = [
   [/^(x-)?stream-filter-size-bytes$/, 'streamFilterSize'],
   [/^(x-)?(delayed-retry-(type|min|max)|consumer-disconnected-timeout)$/, 'quorumRedeliverySettings'],
   [/^delayed-retry-(type|min|max)$/, 'delayedRetryPolicies'],
+  [/^(x-)?member-placement-tag$/, 'offsetAndPlacementSettings'],
 ]
 
 /** Whether a setting is newer than `version`, which ignores it as a queue argument, and rejects it in a policy. */

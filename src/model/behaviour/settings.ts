@@ -25,9 +25,17 @@ export type EffectiveSettings = JsonObject
 /** The settings that clients cannot observe: they determine where and how messages are stored, or do not concern queues. */
 const invisibleSettings = [
   ...['queue-type', 'queue-mode', 'queue-version', 'max-in-memory-length', 'max-in-memory-bytes'],
-  ...['queue-master-locator', 'queue-leader-locator', 'quorum-initial-group-size', 'target-group-size'],
+  ...[
+    'queue-master-locator',
+    'queue-leader-locator',
+    'quorum-initial-group-size',
+    'target-group-size',
+    'member-placement-tag',
+  ],
   ...['initial-cluster-size', 'stream-max-segment-size-bytes', 'stream-filter-size-bytes', 'alternate-exchange'],
   ...['ha-mode', 'ha-params', 'ha-sync-mode', 'ha-sync-batch-size', 'ha-promote-on-shutdown', 'ha-promote-on-failure'],
+  // This only affects the name that the broker generates for a queue.
+  'name-prefix',
   // Arguments of RabbitMQ 2, which some clients still send.
   ...['ha-policy', 'ha-policy-params'],
 ]

@@ -61,6 +61,8 @@ export function describeRejectedArguments(item: JsonObject, version: string): st
 function isChecked(name: string, type: string, version: string): boolean {
   if (unsupportedArguments[type]?.includes(name)) return true
   if (name.startsWith('x-consumer-')) return supports(version, 'strictQueueArguments')
+  if (/^x-(stream-initial-offset|member-placement-tag)$/.test(name))
+    return supports(version, 'offsetAndPlacementSettings')
   if (name === 'x-queue-mode') return !supports(version, 'strictQueueArguments')
   if (name === 'x-stream-filter-size-bytes') return type === 'stream' && supports(version, 'streamFilterSize')
   return !/^x-(delivery-limit|delayed-retry-|queue-master)/.test(name)

@@ -53,7 +53,7 @@ export interface Kind {
   /** Converts an object from a file or the broker to a comparable form. Omitted top-level fields are not compared. */
   normalize: (item: JsonObject) => JsonObject
   /** Adapts `desired` for comparison with `live`, for example by dropping a password that matches the stored hash. */
-  align?: (desired: JsonObject, live: JsonObject) => JsonObject
+  align?: (desired: JsonObject, live: JsonObject, versions?: readonly string[]) => JsonObject
   /** Fetches the normalised objects in `vhosts`. Cluster-wide types ignore `vhosts`. */
   list: (client: HttpClient, vhosts: readonly string[]) => Promise<JsonObject[]>
   /** Lists the objects of all virtual hosts with fewer requests than `list`. It is used only for administrators. */

@@ -48,6 +48,7 @@ const sharedSettings = {
   'delayed-retry-max': {...atLeast(0), description: 'In milliseconds; from RabbitMQ 4.3 on'},
   'queue-leader-locator': oneOf(...leaderLocators),
   'queue-master-locator': stringSchema,
+  'member-placement-tag': {...stringSchema, description: 'From RabbitMQ 4.4 on'},
   'queue-mode': oneOf('default', 'lazy'),
   'queue-version': oneOf(1, 2),
   'max-age': {type: 'string', format: 'rabbitmq-age', description: 'Such as 7D'},
@@ -74,7 +75,7 @@ export const policySettings = {
   'ha-promote-on-failure': oneOf('always', 'when-synced'),
 }
 
-/** The keys that an operator policy accepts: the `operator_policy_validator` entries of RabbitMQ 4.3. */
+/** The keys that an operator policy accepts: the `operator_policy_validator` entries of RabbitMQ 4.4. */
 export const operatorPolicyKeys: readonly (keyof typeof policySettings)[] = [
   'delayed-retry-max',
   'delayed-retry-min',
@@ -85,6 +86,7 @@ export const operatorPolicyKeys: readonly (keyof typeof policySettings)[] = [
   'max-in-memory-length',
   'max-length',
   'max-length-bytes',
+  'member-placement-tag',
   'message-ttl',
   'overflow',
   'queue-version',
@@ -103,6 +105,7 @@ export const queueArguments = {
   'x-max-priority': {...atLeast(0), maximum: 255},
   'x-single-active-consumer': {type: 'boolean'},
   'x-quorum-initial-group-size': atLeast(1),
+  'x-stream-initial-offset': {...atLeast(0), description: 'From RabbitMQ 4.4 on'},
 }
 
 /** Returns the cure if an unknown key of a policy is a queue argument, as a clause. */

@@ -1,8 +1,10 @@
 import * as queues from '../../../client/api/queues/index.js'
+import {parseMaxAgeMs} from '../../../client/api/streams/arguments.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import type {QueueDefinition} from '../../../model/behaviour/settings.js'
+import {supports} from '../../../model/capabilities.js'
 import {keyOf} from '../../../model/topology.js'
 import {withoutUndefinedQueueType} from '../../../model/undefined_queue_type.js'
 import {writeIfIdle} from '../../state/idle_queues.js'
@@ -56,7 +58,8 @@ export const queue: FindableKind = {
   listArgumentProblems: listQueueProblems,
   normalize({vhost, name, durable = true, auto_delete = false, exclusive, ...fields}) {
     const {type: typeField, arguments: args} = withoutUndefinedQueueType(fields)
-    const {'x-queue-type': declaredType, ...otherArgs} = toMap(args)
+    // `x-name-prefix` only affects a generated name, and a declaration drops it from 4.4 on.
+    const {'x-queue-type': declaredType, 'x-name-prefix': _, ...otherArgs} = toMap(args)
     const type = declaredType ?? typeField
     return {
       vhost: vhost ?? '',
@@ -68,6 +71,13 @@ export const queue: FindableKind = {
       // Only the broker reports this field. An exclusive queue is deleted when its connection closes.
       ...(exclusive === true && {exclusive}),
     }
+  },
+  align(desired, live, versions = []) {
+    const [age, liveAge] = [desired, live].map((item) => String(toMap(item.arguments)['x-max-age']))
+    const ageMs = parseMaxAgeMs(String(age))
+    const isSameAge = ageMs !== undefined && ageMs === parseMaxAgeMs(String(liveAge))
+    if (!isSameAge || !supports(versions, 'equivalentMaxAges')) return desired
+    return {...desired, arguments: {...toMap(desired.arguments), 'x-max-age': String(liveAge)}}
   },
   /** The type is also set as `x-queue-type`, because RabbitMQ's import ignores `type`. */
   toDefinition: ({exclusive: _, type, arguments: args, ...item}) => ({

@@ -287,7 +287,7 @@ function planChange(entry: DesiredItem, state: LiveState, versions: readonly str
   const {kind, item, redactedItem, isSecret} = entry
   const live = state.find(kind, item)
   const differences = live
-    ? listDifferences(kind.align?.(item, live) ?? item, live)
+    ? listDifferences(kind.align?.(item, live, versions) ?? item, live)
     : listInitialFields(kind, item)
   if (live && differences.length === 0) return undefined
   const features = kind.listFeatures?.(item, live) ?? listItemFeatures(kind.category, toDefinition(kind, item))

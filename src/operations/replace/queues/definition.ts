@@ -1,6 +1,6 @@
 import {assertAvailable} from '../../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {omitUndefined, toCanonicalJson} from '../../../lib/json.js'
+import {type JsonObject, omitFields, omitUndefined, toCanonicalJson} from '../../../lib/json.js'
 import type {QueueDefinition} from '../../../model/behaviour/settings.js'
 import type {Queue} from '../../../model/queue.js'
 import type {Retention} from '../../../model/retention.js'
@@ -17,10 +17,10 @@ export const comparedFields = ['name', 'type', 'durable', 'auto_delete', 'argume
 
 /** Whether a queue is as defined. A definition without a queue type matches any type. */
 export function matchesDefinition(queue: Queue, definition: ResourceDefinition): boolean {
-  const {'x-queue-type': type = queue.type, ...desiredArgs} = definition.arguments
-  const {'x-queue-type': _, ...liveArgs} = queue.arguments
+  const {'x-queue-type': type = queue.type} = definition.arguments
+  const toText = (args: JsonObject) => toCanonicalJson(omitFields(args, ['x-queue-type', 'x-name-prefix']))
   const hasSameFlags = queue.durable === definition.durable && queue.auto_delete === definition.auto_delete
-  return hasSameFlags && queue.type === type && toCanonicalJson(liveArgs) === toCanonicalJson(desiredArgs)
+  return hasSameFlags && queue.type === type && toText(queue.arguments) === toText(definition.arguments)
 }
 
 /** Whether the queue being replaced exists on the broker and already has its new definition (`item.to`). */

@@ -1,7 +1,8 @@
 import * as queues from '../../../client/api/queues/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {writeIf} from '../../../client/http/revalidation.js'
-import {ToolError} from '../../../lib/errors.js'
+import {isForbidden, ToolError} from '../../../lib/errors.js'
 import type {Queue} from '../../../model/queue.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
 import {unknownVolume} from '../../../model/vhost_state.js'
@@ -11,7 +12,9 @@ import {canCheckPermissions} from '../../preflight.js'
 import {countReady, fetchDepth} from '../../state/counts.js'
 import {loadVhost} from '../../state/load.js'
 import {measureArrivalRisks} from '../../state/risks.js'
+import {generateTemporaryName} from '../../temporary.js'
 import {listBindingCopies} from '../bindings.js'
+import type {ReplacementItem} from '../item.js'
 import {hasOldQueue, toTemporaryQueue} from './definition.js'
 import {declareQueue, type QueueGroup, type QueueReplacement} from './group.js'
 import {fetchReplicaArguments} from './members.js'
@@ -84,8 +87,28 @@ async function countOldQueues(group: QueueGroup): Promise<Map<QueueReplacement, 
     const messages = queue?.type === 'stream' ? 0 : (await fetchDepth(client, item)).messages
     const isBound = async () => (await listBindingCopies(client, item, item.name)).length > 0
     if (needsTempQueue || queue?.type !== 'classic' || messages > 0 || (await isBound())) counts.set(member, messages)
+    else await proveDeadLetterAccess(client, item)
   })
   return counts
+}
+
+/**
+ * Declaring a queue needs write access to its dead-letter exchange, from 4.3.8 and 4.4.1 on also to the routing key.
+ * Without it, a rollback would fail too. If there is no temporary queue to show that in time, a probe does.
+ */
+async function proveDeadLetterAccess(client: HttpClient, {vhost, from}: ReplacementItem): Promise<void> {
+  const route = Object.entries(from.arguments).filter(([key]) => /^x-dead-letter-(exchange|routing-key)$/.test(key))
+  if (route.length === 0) return
+  const name = generateTemporaryName('move')
+  const args = {...Object.fromEntries(route), 'x-queue-type': 'classic', 'x-expires': 5000}
+  await queues.declare(client, vhost, name, {durable: true, auto_delete: false, arguments: args}).catch((cause) => {
+    if (!isForbidden(cause)) throw cause
+    throw new ToolError(
+      'declaring it again needs write access to its dead-letter exchange and routing key: check your permissions and topic permissions.',
+      'noPermission',
+    )
+  })
+  await ignoreNotFound(queues.remove(client, vhost, name, []))
 }
 
 /** Deletes the temporary queues. One that has received another message stays, and its replacement fails (69). */

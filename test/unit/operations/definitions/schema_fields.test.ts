@@ -72,7 +72,7 @@ async function listRequests(kind: (typeof kinds)[number], item: JsonObject): Pro
   const record = async (...request: unknown[]) => requests.push(request) && 201
   const get = async (path = '') => {
     if (/^\/(vhosts|permissions)\//.test(path)) throw new HttpError(404, '', '')
-    return {rabbitmq_version: '4.3.6', name: 'guest', tags: ['administrator']}
+    return {rabbitmq_version: '4.4.2', name: 'guest', tags: ['administrator']}
   }
   const client: object = {
     unguarded: {},
