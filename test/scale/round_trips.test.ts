@@ -46,9 +46,8 @@ const targets: [line: string, roundTrips: number][] = [
   ['list_vhosts', 1],
   ['list_queues -p shop', 1],
   ['check_queue -p shop orders messages=10', isAtLeast('3.13.1') ? 2 : 4],
-  // The last one or two look for temporary permissions that a killed run has left.
-  ['declare_queue -p shop new', 6],
-  ['delete_queue -p shop new', isAtLeast('3.13.1') ? 4 : 6],
+  ['declare_queue -p shop new', 5],
+  ['delete_queue -p shop new', isAtLeast('3.13.1') ? 2 : 4],
   ['add_vhost new', 5],
   ['add_user new s3cret', 4],
   ['set_user_tags new monitoring', 4],

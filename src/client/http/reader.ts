@@ -16,7 +16,7 @@ import type {StatisticsWait} from './statistics_wait.js'
  * - while a user or virtual host is being deleted (seen on 4.2.5 for users, bindings and exports)
  */
 const listingPattern =
-  /^\/((queues|exchanges|bindings|connections|channels|consumers|vhosts|users)(\/[^/]+)?|definitions|user-limits)$/
+  /^\/((queues|exchanges|bindings|connections|channels|consumers|vhosts|users)(\/[^/]+)?|definitions)$/
 
 /** The delay before the first retry of a listing, and its increase with each further retry. */
 const listingBackoffMs = 250

@@ -9,6 +9,7 @@ import {
 } from '../../client/api/connections/index.js'
 import {listConsumedQueues} from '../../client/api/connections/sessions.js'
 import * as consumers from '../../client/api/consumers.js'
+import {isTemporaryUser} from '../../client/api/permissions/marker.js'
 import * as queues from '../../client/api/queues/index.js'
 import {getStatistics} from '../../client/api/queues/statistics.js'
 import {ignoreNotFound} from '../../client/broker_errors.js'
@@ -30,8 +31,8 @@ export interface QueueClient {
   consumer?: {exclusive: boolean}
 }
 
-/** Shovels and federation links that connect inside the broker without credentials have no user. */
-const isRealUser = (user: string) => user !== 'none' && user !== ''
+/** Shovels and federation links that connect inside the broker without credentials have no user. rmqctl is no application either. */
+const isRealUser = (user: string) => user !== 'none' && user !== '' && !isTemporaryUser(user)
 
 /** The connection fields that identify a client application: its name, library, user and host. */
 export const applicationFields = [

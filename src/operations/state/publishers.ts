@@ -4,6 +4,7 @@ import {listTargetAddresses} from '../../client/api/connections/sessions.js'
 import {hasNativeStomp, listStompUsers} from '../../client/api/connections/stomp.js'
 import {fetchIdleTimes, sampleIntervalMs} from '../../client/api/exchanges/idle_time.js'
 import * as permissions from '../../client/api/permissions/index.js'
+import {omitTemporary} from '../../client/api/permissions/marker.js'
 import * as session from '../../client/api/session/index.js'
 import * as versions from '../../client/api/versions.js'
 import {collectionDelayMs} from '../../client/data_sources.js'
@@ -90,7 +91,7 @@ export async function findPublishers(
   if (!hasRisen && !blindSpot) return {isActive: false, isCounted: true, permitted: [], connected: amqp10Users}
   const caller = await session.whoami(client)
   const grants = session.isAdministrator(caller)
-    ? (await permissions.listInVhost(client, vhost)).filter(({user}) => user !== caller.name)
+    ? omitTemporary(await permissions.listInVhost(client, vhost)).filter(({user}) => user !== caller.name)
     : undefined
   // An empty pattern permits nothing.
   const mayWrite = compileBytePatterns((grants ?? []).map(({write}) => write || '^$'))(name || 'amq.default')

@@ -116,7 +116,10 @@ async function mayChangeOwnAccount(client: HttpClient, {method, path, body}: Htt
     return false
   const login = await client.login.getCredentials()
   if ('token' in login) return false
-  return path.endsWith(`/${encodeURIComponent(login.username)}`) || `${body}`.includes(JSON.stringify(login.username))
+  // An import of queues may have one with the caller's name.
+  const isInBody =
+    /"(users|(topic_)?permissions)"/.test(`${body}`) && `${body}`.includes(JSON.stringify(login.username))
+  return isInBody || path.split('/').includes(encodeURIComponent(login.username))
 }
 
 /** Returns the virtual hosts in which the broker may have refused a request for a missing entry. */

@@ -1,4 +1,5 @@
 import {beforeEach, describe, expect, it} from 'vitest'
+import {toTemporaryName} from '../../../../src/client/api/permissions/marker.js'
 import {listNeeds} from '../../../../src/operations/definitions/plan/plan.js'
 import {replaceAll} from '../../../../src/operations/replace/index.js'
 import type {ReplacementItem} from '../../../../src/operations/replace/item.js'
@@ -89,6 +90,22 @@ it.each<[string, string[] | undefined]>([
 ])('on RabbitMQ %s with the STOMP listeners %j, an idle counter is trusted', async (version, listeners) => {
   createBroker(version, listeners)
   expect(await run('apply', toFile({...queueFile, ...exchangeFile}), '--replace')).toMatchObject({exitCode: 0})
+})
+
+it.each([
+  ['running', 0],
+  ['killed', 48],
+])('the temporary user of a %s command is not blocked', async (_, hours) => {
+  const broker = createBroker('4.5.0')
+  const user = toTemporaryName('ops', '0123abcd', Date.now() - hours * 3_600_000)
+  broker.addUser(user)
+  broker.responses
+    .set(
+      '/vhosts/permissions',
+      ['web', user].map((name) => ({vhost: '/', user: name, ...fullAccess})),
+    )
+    .set('/vhosts/channels', hours > 0 ? [] : [{name: 'c (1)', vhost: '/', user}])
+  expect((await planDefinitions(queueFile)).changes.map(({effects}) => effects.blockedUsers)).toEqual([['web']])
 })
 
 describe('while STOMP listens', () => {
