@@ -2,6 +2,7 @@ import {findListeners} from '../../client/api/cluster.js'
 import * as environment from '../../client/api/nodes/environment.js'
 import {parseTermination} from '../../client/api/shovels.js'
 import {nodeSupports} from '../../client/api/versions.js'
+import {hiddenReason} from '../../client/exit_reason.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {exchange} from '../definitions/kinds/index.js'
 import type {DefinitionItem} from '../definitions/kinds/kind.js'
@@ -45,14 +46,16 @@ export async function listLimitations(
 
 /**
  * Turns the `reason` for a shovel's termination into a clause. For a message above the destination's
- * `max_message_size`, 4.2.5 sometimes reports only `noproc`, so that text names the limit as a possible cause.
+ * `max_message_size`, the broker sometimes reports only `noproc` or `hiddenReason`, so that text names the limit as a possible cause.
  */
 export async function explainShovelFailure(destination: HttpClient, reason: string): Promise<string> {
   const termination = parseTermination(reason)
   if (termination.cause === 'messageTooLarge')
     return `a message of ${termination.messageBytes} bytes exceeds the max_message_size of ${formatLimit(termination.maxBytes)} of the destination`
-  if (termination.cause === 'other') return reason
+  if (termination.cause === 'other' && reason !== hiddenReason) return reason
   const configuredLimit = formatLimit(await fetchMaxMessageBytes(destination))
+  if (reason === hiddenReason)
+    return `${reason}. One cause is a message above the max_message_size of ${configuredLimit} of the destination`
   return `the destination has closed the channel, for example because a message exceeds its max_message_size of ${configuredLimit}`
 }
 

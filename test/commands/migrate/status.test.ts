@@ -42,6 +42,15 @@ describe('migrate status', () => {
       'a message of 17825792 bytes exceeds the max_message_size of 16 MiB',
     ],
     ['{noproc,{gen_server,call,[<0.2407.0>,next_publish_seqno,130000]}}', 'exceeds its max_message_size of 16 MiB'],
+    [
+      'PRECONDITION_FAILED - message size 17825792 is larger than configured max size 16777216',
+      'a message of 17825792 bytes exceeds the max_message_size of 16 MiB',
+    ],
+    [
+      'internal error, see the node log',
+      'see the node log. One cause is a message above the max_message_size of 16 MiB',
+    ],
+    ['{badmatch,<<"NOT_FOUND - hunter2">>}', 'are not being forwarded: {badmatch,….'],
     ['{{badmatch,<<"hunter2">>},[]}', 'are not being forwarded: {{badmatch,….'],
     ['failed to connect to source', 'are not being forwarded: failed to connect to source.'],
   ])('explains a shovel that has terminated with %s', async (reason, explanation) => {
