@@ -158,6 +158,14 @@ describe('publish_message', () => {
     expect(await run('publish_message', '--routing-key', name, 'hello', '--dry-run')).toMatchObject({exitCode})
   })
 
+  it('names an alarm that blocks the message, which is then known not to be published', async () => {
+    const broker = new FakeBroker('4.4.2')
+    const reason = 'Publishing is blocked by a resource alarm: memory'
+    broker.on(/^POST \/exchanges/, () => [503, {error: 'service_unavailable', reason}])
+    const outcome = await run('publish_message', '--routing-key', 'invoices', 'hello')
+    expect(outcome).toMatchObject({exitCode: 69, stderr: expect.stringMatching(`^Error: .*${reason}\\.\n$`)})
+  })
+
   it('reports which permissions an administrator lacks', async () => {
     management().post('/api/exchanges/orders/amq.default/publish').reply(401, {reason: 'Access refused.'})
     mockUnwritableUsers()

@@ -66,6 +66,12 @@ const maxPayloadBytes = maxRequestBytes - 100_000
 const isTooLargeToPublish = (payload: string): boolean =>
   6 * payload.length + 2 > maxPayloadBytes && Buffer.byteLength(JSON.stringify(payload)) > maxPayloadBytes
 
+/** The most bytes that the keys in `CC` and `BCC` may have together in a publish, from 4.3.9 and 4.4.2. */
+const maxCopyKeyBytes = 16_384
+
+const hasTooManyCopyKeys = ({CC = [], BCC = []}: JsonObject): boolean =>
+  Buffer.byteLength([CC, BCC].flat().join('')) > maxCopyKeyBytes
+
 /** Returns why republishing a message as the current user may fail or alter it, or `undefined` if no reason is known. */
 export async function findRestoreBlocker(client: HttpClient, message: ReceivedMessage): Promise<string | undefined> {
   const {headers = {}, ...properties} = getProperties(message)
@@ -84,6 +90,7 @@ export async function findRestoreBlocker(client: HttpClient, message: ReceivedMe
     if (reason) return `its header '${name}' ${reason}`
   }
   if (isTooLargeToPublish(payload)) return 'it is larger than the 8 MB that the management API can publish'
+  if (hasTooManyCopyKeys(headers)) return 'its CC and BCC headers exceed the 16 KiB that the management API can publish'
   const {user_id: user} = properties
   return user === undefined || user === (await session.whoami(client)).name
     ? undefined

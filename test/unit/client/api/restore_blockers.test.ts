@@ -47,3 +47,12 @@ it('a message that is too large for a request cannot be restored', async () => {
   const message = {exchange: '', routing_key: 'q', payload: 'x'.repeat(8_000_000), properties: {}} as ReceivedMessage
   expect(await findRestoreBlocker(connectToMock(), message)).toEqual(expect.stringContaining('larger than'))
 })
+
+it.each([
+  [['x'], expect.stringContaining('CC and BCC headers exceed')],
+  [[], undefined],
+])('16 KiB of keys in CC, and %j in BCC, give the reason %j', async (BCC, reason) => {
+  const headers = {CC: Array.from({length: 128}, () => 'k'.repeat(128)), BCC}
+  const message = {exchange: '', routing_key: 'q', payload: '', properties: {headers}} as unknown as ReceivedMessage
+  expect(await findRestoreBlocker(connectToMock(), message)).toEqual(reason)
+})
