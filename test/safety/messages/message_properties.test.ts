@@ -4,6 +4,7 @@ import {dirname, join} from 'node:path'
 import {describe, expect, onTestFinished} from 'vitest'
 
 import {callApi} from '../../helpers/broker/api.js'
+import {meetsMinVersion} from '../../helpers/broker/versions.js'
 import * as amqp10 from '../../helpers/live/amqp10_client.js'
 import {runUntil} from '../../helpers/live/interruptions.js'
 import {it} from '../../helpers/live/isolated_vhost.js'
@@ -90,6 +91,7 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
       .toContainEqual({protocol: 'AMQP 1-0'})
 
   const hasLocalShovels = isVersionAtLeast('4.2.1')
+  const dropsUuids = meetsMinVersion('4.3.7', broker.version)
   const dataBody = Buffer.concat([encodeDescriptor(0x75), encodeBinary('a body')])
   const send = async (vhost: string, queue: string, message: Buffer[]) =>
     amqp10.sendAmqp10(await connect(vhost), `/queues/${queue}`, message)
@@ -242,16 +244,26 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
     expect(await drainQueue(broker, vhost, 'q')).toEqual(['0'])
   })
 
-  it('stop such a move if they have a UUID as an application property, which is not printed', async ({
-    isolatedVhost,
-  }) => {
+  it.skipIf(dropsUuids)(
+    'stop such a move if they have a UUID as an application property, which is not printed',
+    async ({isolatedVhost}) => {
+      const {vhost, rmqctl, declare} = isolatedVhost
+      await Promise.all([declare('from'), declare('to')])
+      await sendAndLeave(vhost, 'from', messageWithUuid)
+      const {exitCode, stderr} = await rmqctl('move_messages', 'from', 'to')
+      expect(exitCode, stderr).toBe(3)
+      expect(stderr).not.toContain('hunter2')
+      expect((await receive(vhost, 'from')).includes(uuid)).toBe(true)
+    },
+  )
+
+  it.runIf(dropsUuids)('lose a UUID as an application property in such a move', async ({isolatedVhost}) => {
     const {vhost, rmqctl, declare} = isolatedVhost
     await Promise.all([declare('from'), declare('to')])
     await sendAndLeave(vhost, 'from', messageWithUuid)
-    const {exitCode, stderr} = await rmqctl('move_messages', 'from', 'to')
-    expect(exitCode, stderr).toBe(3)
-    expect(stderr).not.toContain('hunter2')
-    expect((await receive(vhost, 'from')).includes(uuid)).toBe(true)
+    expect(await rmqctl('move_messages', 'from', 'to')).toMatchObject({exitCode: 0})
+    const moved = await receive(vhost, 'to')
+    expect([moved.includes('a body'), moved.includes(uuid)]).toEqual([true, false])
   })
 
   it.runIf(broker.version === '4.2.5')(

@@ -30,7 +30,8 @@ const maxPrefetchCount = ({type}: Pick<QueueDepth, 'type'>): number => (type ===
 
 /**
  * Only the protocol `local` leaves AMQP 1.0 messages intact. It does not serve other moves, because it always prefetches 1,000
- * messages, needs an internal user, and duplicates messages across nodes at least as often (seen on 4.2.5).
+ * messages, needs an internal user, duplicates no fewer messages across nodes, and carries over the delivery count of a
+ * message, which leaves a requeued dead letter one attempt (seen on 4.4.2).
  */
 export async function planShovel(client: HttpClient, chunk: ChunkDefinition): Promise<shovels.ShovelDefinition> {
   const {source, route, size} = chunk
