@@ -4,6 +4,7 @@ import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {isVersionAtLeast} from '../../helpers/live/version.js'
 
 const listIds = (count: number) => Array.from({length: count}, (_, index) => `${index}`)
 const sorted = (ids: string[]) => ids.toSorted((a, b) => Number(a) - Number(b))
@@ -140,4 +141,18 @@ describe.concurrent('delayed retry', {timeout: 180_000}, () => {
     expect(stdout).toContain('5: 2 ready, 0 unacknowledged, 3 delayed')
     expect(stdout).toContain('has reached its limit of 5 messages')
   })
+})
+
+describe.runIf(isVersionAtLeast('4.4')).concurrent('messages that a publisher has just delayed', () => {
+  it.for(['get_messages jobs --remove --json --count=5', 'move_messages jobs other'])(
+    'make %s exit with 3',
+    async (line, {isolatedVhost: {vhost, rmqctl}, expect}) => {
+      await addJobs(vhost, 2, {'x-delayed-retry-type': 'disabled'})
+      const headers = {'x-opt-delivery-time': {'!': 'long', value: Date.now() + 600_000}}
+      await fillQueue(broker, vhost, 'jobs', 3, {headers})
+      const stderr = expect.stringContaining('3 messages are delayed')
+      expect(await rmqctl(...line.split(' '))).toMatchObject({exitCode: 3, stderr})
+      await awaitCounts(vhost, 0, 3)
+    },
+  )
 })

@@ -1,5 +1,6 @@
 import {describe} from 'vitest'
 
+import {supports} from '../../../src/model/capabilities.js'
 import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
 import {it as isolatedIt} from '../../helpers/live/isolated_vhost.js'
 import {drainQueue, fillQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.js'
@@ -23,7 +24,7 @@ const it = isolatedIt.extend<{logIn: (grant?: object) => Promise<string>; listLa
 })
 
 describe.concurrent('the exchange QUEUE.rmqctl', () => {
-  it.for(['administrator', 'policymaker'])(
+  it.for(['administrator', ...(supports(broker.version, 'restrictedLocalUris') ? [] : ['policymaker'])])(
     'is created only where a move of the %s delivers messages',
     async (tag, {isolatedVhost: {vhost, rmqctl, declare}, logIn, listLasting, expect}) => {
       const login = tag === 'policymaker' ? [await logIn()] : []

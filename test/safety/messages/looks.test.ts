@@ -5,6 +5,7 @@ import {dirname, join} from 'node:path'
 import amqp, {type Options} from 'amqplib'
 import {describe, type TestContext, vi} from 'vitest'
 
+import {supports} from '../../../src/model/capabilities.js'
 import {InterceptingProxy, passThrough} from '../../helpers/intercepting_proxy.js'
 import {it as isolatedIt} from '../../helpers/live/isolated_vhost.js'
 import {drainQueue, fillQueue, rejectAll, requeueHead} from '../../helpers/live/queue_messages.js'
@@ -25,6 +26,7 @@ const quorum = ['--type', 'quorum']
 const unlimited = [...quorum, ...(isVersionAtLeast('4.0') ? ['--argument', 'x-delivery-limit=-1'] : [])]
 const limitOfOne = [...quorum, '--argument', 'x-delivery-limit=1']
 const orderedCount = isVersionAtLeast('3.11') ? 30 : 9
+const hasFetchLimits = supports(broker.version, 'fetchLimits')
 const isPeekCounted = !isVersionAtLeast('4.3')
 
 const it = isolatedIt.extend<{file: string; logIn: (write?: string) => Promise<string>}>({
@@ -126,12 +128,22 @@ describe.concurrent('a look', () => {
     expect(await rmqctl('get_messages', '--count=10000', '--raw', 'short')).toMatchObject({stdout: lines(10)})
   })
 
+  it.runIf(hasFetchLimits)('exits with 3 at the limit of one request', async ({isolatedVhost, file, expect}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    await declare('q')
+    await fillQueue(broker, vhost, 'q', 1001)
+    const stdout = expect.stringContaining('the first 1,000 of 1,001')
+    expect(await rmqctl('get_messages', '--summary', 'q')).toMatchObject({exitCode: 0, stdout})
+    expect(await rmqctl('get_messages', '--count=1001', '--output-file', file, 'q')).toMatchObject({exitCode: 3})
+    expect([payloadsIn(file), await drainQueue(broker, vhost, 'q')]).toEqual([ids(1000), ids(1001)])
+  })
+
   it('has requeued all messages when it ends', async ({isolatedVhost: {vhost, declare}, expect}) => {
     await Promise.all([declare('q'), declare('parked')])
     await fillQueue(broker, vhost, 'q', 2500)
     // The start of a second process would take longer than the requeueing.
     const stdin = [
-      ['get_messages', '--count=2500', '--raw', 'q'],
+      ['get_messages', `--count=${hasFetchLimits ? 1000 : 2500}`, '--raw', 'q'],
       ['move_messages', 'q', 'parked'],
     ]
       .map((line) => `${line.join(' ')} -p '${vhost}'\n`)

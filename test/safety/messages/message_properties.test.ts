@@ -3,6 +3,7 @@ import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 import {describe, expect, onTestFinished} from 'vitest'
 
+import {supports} from '../../../src/model/capabilities.js'
 import {callApi} from '../../helpers/broker/api.js'
 import {meetsMinVersion} from '../../helpers/broker/versions.js'
 import * as amqp10 from '../../helpers/live/amqp10_client.js'
@@ -141,7 +142,7 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
   })
 
   it.runIf(hasLocalShovels)(
-    'arrive intact with requeue_messages by a policymaker, where guest has no permissions',
+    'arrive intact with requeue_messages by a user with the lowest tag, where guest has no permissions',
     async ({isolatedVhost}) => {
       const {vhost, segment, declare} = isolatedVhost
       const deadLettering = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead'}
@@ -154,7 +155,8 @@ describe.skipIf(broker.version.startsWith('3.'))('AMQP 1.0 messages', () => {
       const env = {RMQCTL_USERNAME: 'ö p@s/1', RMQCTL_PASSWORD: 's3cret'}
       const user = encodeURIComponent(env.RMQCTL_USERNAME)
       const all = {configure: '.*', write: '.*', read: '.*'}
-      await sendRequest(broker, 'PUT', `/users/${user}`, {password: 's3cret', tags: 'policymaker,monitoring'})
+      const tags = supports(broker.version, 'restrictedLocalUris') ? 'administrator' : 'policymaker,monitoring'
+      await sendRequest(broker, 'PUT', `/users/${user}`, {password: 's3cret', tags})
       onTestFinished(() => sendRequest(broker, 'DELETE', `/users/${user}`))
       await sendRequest(broker, 'PUT', `/permissions/${segment}/${user}`, all)
       await sendRequest(broker, 'DELETE', `/permissions/${segment}/guest`)

@@ -27,9 +27,10 @@ async function publish(vhost: string, keys: readonly string[]): Promise<void> {
 
 /** Removes the messages of a queue, and returns the payload and the routing key of each. */
 async function takeKeys(vhost: string, queue: string): Promise<string[][]> {
-  const request = {count: 2000, ackmode: 'ack_requeue_false', encoding: 'auto'}
+  const request = {count: 1000, ackmode: 'ack_requeue_false', encoding: 'auto'}
   const messages = await sendRequest(broker, 'POST', `/queues/${encodeURIComponent(vhost)}/${queue}/get`, request)
-  return messages.map((each: {payload: string; routing_key: string}) => [each.payload, each.routing_key])
+  const taken = messages.map((each: {payload: string; routing_key: string}) => [each.payload, each.routing_key])
+  return taken.length < request.count ? taken : [...taken, ...(await takeKeys(vhost, queue))]
 }
 
 describe.concurrent.each(['classic', 'quorum'])('messages in a %s queue', {timeout: 180_000}, (type) => {

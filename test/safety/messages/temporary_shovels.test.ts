@@ -38,7 +38,8 @@ it('move_messages does not wait for a shovel of another virtual host that is nam
   await createQueues('victim')
   await sendRequest(node, 'PUT', '/users/tenant', {password: 's3cret', tags: 'policymaker'})
   await createVhost(node, 'tenant', ['guest', 'tenant'])
-  const value = {'src-uri': 'amqp:///tenant', 'src-queue': 'in', 'dest-uri': 'amqp:///tenant', 'dest-queue': 'out'}
+  const uri = 'amqp://tenant:s3cret@/tenant'
+  const value = {'src-uri': uri, 'src-queue': 'in', 'dest-uri': uri, 'dest-queue': 'out'}
   const path = `/parameters/shovel/tenant/${generateMoveName({vhost: 'victim', name: 'orders'})}`
   await sendRequest({...node, username: 'tenant', password: 's3cret'}, 'PUT', path, {value})
   const args = ['move_messages', '-p', 'victim', 'orders', 'archive', '--timeout', '60']
