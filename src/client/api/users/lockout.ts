@@ -5,7 +5,6 @@ import type {HttpClient} from '../../http/client.js'
 import type {ChangeRequest} from '../../http/options.js'
 import {omitTemporary} from '../permissions/marker.js'
 import type {CurrentUser} from '../session/index.js'
-import {listWithHashes} from './index.js'
 
 /** The fields that change, such as `tags` and `password`, by user name. `undefined` means that the user is deleted. */
 type UserChanges = ReadonlyMap<string, JsonObject | undefined>
@@ -45,7 +44,8 @@ async function keepsAdministrator(client: HttpClient, listed: readonly JsonObjec
     predictUsers(omitTemporary(users), changes).values().find(canAdminister)
   const candidate = findAdministrator(listed)
   if (!candidate || 'password_hash' in candidate) return candidate !== undefined
-  return findAdministrator(await listWithHashes(client)) !== undefined
+  const exported = await client.get<{users: JsonObject[]}>('/definitions', {}, {users: 'list'})
+  return findAdministrator(exported.users) !== undefined
 }
 
 /** A deleted user has no fields. */
