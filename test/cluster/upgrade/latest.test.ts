@@ -4,7 +4,7 @@ import type {Broker} from '../../helpers/broker/index.js'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {createVhost} from '../../helpers/live/requests.js'
-import {runRmqctl} from '../../helpers/live/tools.js'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
 import {isVersionAtLeast} from '../../helpers/live/version.js'
 import {ids, UpgradeFixture} from './upgrade_fixture.js'
 
@@ -63,7 +63,7 @@ describe.runIf(isVersionAtLeast('4.4.1'))('three nodes from 4.2.5 to the latest 
     await declareQuorumQueue('pair', 2)
     await upgrade.request('PUT', '/users/watch', {password: 's3cret', tags: 'monitoring'})
     const env = {RMQCTL_USERNAME: 'watch', RMQCTL_PASSWORD: 's3cret'}
-    const check = () => runRmqctl(upgrade.node, ['diagnostics', 'check_if_node_is_quorum_critical'], {env})
+    const check = () => runRmqctl(upgrade.node, ['diagnostics', 'check_if_node_is_quorum_critical'], {...asRmqctl, env})
     expect(await check()).toMatchObject({exitCode: 77, stderr: expect.stringContaining("'shop'")})
     await runRmqctl(upgrade.node, ['set_permissions_globally', 'watch', '^$', '^$', '^$'])
     expect(await check()).toMatchObject({exitCode: 69, stderr: expect.stringContaining("'pair'")})
