@@ -7,7 +7,8 @@ export default class ClearVhostLimits extends ActionCommand<typeof ClearVhostLim
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders']
   static override section = 'Virtual hosts'
   static override guides = ['vhosts']
-  static override access = 'the policymaker tag and access to the virtual host'
+  static override access =
+    'the policymaker tag and access to the virtual host; from 4.3.8 and 4.4.1 on the administrator tag'
   static override verifyWith = 'list_vhost_limits'
   static override flags = {...vhost, ...ifExistsFlag}
 

@@ -1,9 +1,10 @@
 import {ListCommand} from '../cli/base/list.js'
+import {type MaybeAtomless, markAtomless} from '../cli/views/atoms.js'
 import {type Stringified, stringifiedColumn, stringifyField} from '../cli/views/stringified.js'
 import * as parameters from '../client/api/parameters.js'
-import {fields, fromAtoms} from '../output/columns.js'
+import {column, fromAtoms} from '../output/columns.js'
 
-type Parameter = Stringified<parameters.GlobalParameter>
+type Parameter = MaybeAtomless<Stringified<parameters.GlobalParameter>>
 
 export default class ListGlobalParameters extends ListCommand<typeof ListGlobalParameters, Parameter> {
   static override summary = 'List global runtime parameters'
@@ -14,11 +15,18 @@ export default class ListGlobalParameters extends ListCommand<typeof ListGlobalP
   static override guides = ['parameters']
   static override access =
     'the policymaker tag; from 4.3.8 and 4.4.1 on the administrator tag to see mqtt_default_vhosts and mqtt_port_to_vhost_mapping'
-  static override columns = {...fields<Parameter>(fromAtoms)('name'), value: stringifiedColumn('value')}
+  static override columns = {
+    name: column<Parameter>(['name'], ({name, isAtomless}) => (isAtomless ? name : fromAtoms(name))),
+    value: stringifiedColumn('value'),
+  }
 
   protected readonly listing = {subject: 'global runtime parameters'}
 
   protected override async items() {
-    return stringifyField(await parameters.listGlobal(this.client), 'value')
+    return markAtomless(
+      this.client,
+      this.printer,
+      await stringifyField(await parameters.listGlobal(this.client), 'value'),
+    )
   }
 }

@@ -2,15 +2,21 @@ import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cl
 import {protocolColumns, unavailableColumns} from '../cli/views/connections.js'
 import * as connections from '../client/api/connections/index.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
-import {type Columns, column, fields, splitNames, unavailable} from '../output/columns.js'
+import {type Columns, column, displayAs, fields, splitNames, unavailable} from '../output/columns.js'
 
 type Connection = connections.Connection
 
-const all = splitNames(
+const legacyColumns = splitNames(
   'conn_name connection connection_state session_id channel version implicit_connect auth_login auth_mechanism',
   'peer_addr host port peer_host peer_port protocol channels channel_max frame_max client_properties ssl ssl_protocol',
   'ssl_key_exchange ssl_cipher ssl_hash',
 )
+const nativeColumns = splitNames(
+  'conn_name name user connection connection_state session_id version implicit_connect auth_login auth_mechanism',
+  'peer_addr host port peer_host peer_port protocol connected_at channels channel_max frame_max client_properties ssl',
+  'ssl_protocol ssl_key_exchange ssl_cipher ssl_hash',
+)
+const defaults = ['session_id', 'conn_name']
 
 export default class ListStompConnections extends ListCommand<typeof ListStompConnections, Connection> {
   static override summary = 'List STOMP connections'
@@ -26,8 +32,10 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
   static override nameColumn = 'conn_name'
   static override columns = {
     ...protocolColumns,
-    ...fields<Connection>()('channels'),
-    version: column<Connection>(['protocol'], ({protocol}) => protocol?.split(' ').at(-1) ?? null),
+    ...fields<Connection>()('name', 'channels'),
+    ...displayAs('time', fields<Connection>()('connected_at')),
+    // 4.4 reports `STOMP 1-2` instead of `STOMP 1.2`.
+    version: column<Connection>(['protocol'], ({protocol}) => protocol?.split(' ').at(-1)?.replace('-', '.') ?? null),
     auth_login: column<Connection>(['user'], ({user}) => user),
     peer_addr: protocolColumns.peer_host,
     ...unavailable({session_id: 'conn_name', channel: 'conn_name', auth_mechanism: 'auth_login'}),
@@ -36,7 +44,10 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
   static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
-  protected override readonly columnSets: PluginColumnSets = {current: {all, defaults: ['session_id', 'conn_name']}}
+  protected override readonly columnSets: PluginColumnSets = {
+    legacy: {without: 'cliNativeStomp', all: legacyColumns, defaults},
+    current: {all: nativeColumns, defaults},
+  }
   protected readonly listing = {subject: 'STOMP connections'}
 
   protected override items(requiredFields: string[]) {

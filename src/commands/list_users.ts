@@ -1,4 +1,5 @@
 import {ListCommand} from '../cli/base/list.js'
+import {markAtomless} from '../cli/views/atoms.js'
 import {userColumns} from '../cli/views/users.js'
 import * as users from '../client/api/users/index.js'
 
@@ -15,7 +16,7 @@ export default class ListUsers extends ListCommand<typeof ListUsers, users.User>
 
   protected readonly listing = {subject: 'users'}
 
-  protected override items(requiredFields: string[]) {
-    return users.list(this.client, requiredFields)
+  protected override async items(requiredFields: string[]) {
+    return markAtomless(this.client, this.printer, await users.list(this.client, requiredFields))
   }
 }

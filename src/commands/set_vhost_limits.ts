@@ -11,7 +11,8 @@ export default class SetVhostLimits extends ActionCommand<typeof SetVhostLimits>
   ]
   static override section = 'Virtual hosts'
   static override guides = ['vhosts']
-  static override access = 'the policymaker tag and access to the virtual host'
+  static override access =
+    'the policymaker tag and access to the virtual host; from 4.3.8 and 4.4.1 on the administrator tag'
   static override verifyWith = 'list_vhost_limits'
   static override args = {
     definition: jsonArg('Limits as a JSON object: max-connections, max-queues'),

@@ -498,6 +498,10 @@ const capabilities = {
   cliConnectionIdentity: {since: '4.3', source: 'deps/rabbitmq_cli'},
   /** `list_stream_connections` has the certificate serial number. */
   cliStreamCertificateSerial: {since: '4.3.1', source: 'deps/rabbitmq_cli'},
+  /** `list_stomp_connections` has the columns `name`, `user` and `connected_at`, and no `channel`. */
+  cliNativeStomp: {since: '4.4', source: 'deps/rabbitmq_stomp'},
+  /** The tags of users and the names of global parameters are strings instead of atoms. */
+  cliFewerAtoms: {since: '4.4', source: 'rabbit_auth_backend_internal.erl'},
 } as const satisfies Record<string, VersionRange>
 
 export type FeatureName = keyof typeof features

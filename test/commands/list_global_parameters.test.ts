@@ -1,13 +1,24 @@
 import {describe, expect, it} from 'vitest'
 
 import {testList} from '../helpers/base_commands.js'
-import {management, mockWhoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = () => management().get('/api/global-parameters')
 const banner = 'Listing global runtime parameters ...'
 
 describe('list_global_parameters', () => {
+  it.each([
+    ['4.3.6', 'region'],
+    ['4.4.0', '<<"region">>'],
+  ])('prints a name of %s as the Erlang term %s', async (version, term) => {
+    mockOverview(version)
+    management()
+      .get('/api/global-parameters')
+      .reply(200, [{name: 'region', value: 1}])
+    expect((await run('list_global_parameters', '--formatter', 'erlang')).stdout).toContain(`{name,${term}}`)
+  })
+
   testList({
     argv: ['list_global_parameters'],
     banner,

@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest'
-import {mockConnections, mockWhoami} from '../helpers/management.js'
+import {mockConnections, mockOverview, mockWhoami} from '../helpers/management.js'
 import {useSettledStatistics} from '../helpers/network.js'
 import {run} from '../helpers/run.js'
 
@@ -39,10 +39,19 @@ describe('list_stomp_connections', () => {
     })
   }
 
-  it('prints all columns with -V', async () => {
+  it('prints the version with a full stop, although the API of 4.4 has a hyphen', async () => {
+    mockConnections('name,protocol,state').reply(200, [{...connection, protocol: 'STOMP 1-2'}])
+    expect(await run('-s', 'list_stomp_connections', 'version')).toMatchObject({stdout: '1.2\n'})
+  })
+
+  it.each([
+    ['4.3.6', 24],
+    ['4.4.0', 26],
+  ])('prints all columns of %s with -V', async (version, count) => {
+    mockOverview(version)
     mockConnections().reply(200, [connection])
     const {stdout} = await run(...argv, '-V')
-    expect(Object.keys(JSON.parse(stdout)[0]).length).toBe(24)
+    expect(Object.keys(JSON.parse(stdout)[0]).length).toBe(count)
   })
 
   it('prints nothing for no rows, as rabbitmqctl does', async () => {

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testList} from '../helpers/base_commands.js'
-import {management, mockWhoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 
 const get = () => management().get('/api/users').query({columns: 'name,tags'})
@@ -33,6 +33,15 @@ describe('list_users', () => {
       {name: 'bob', tags: ''},
     ])
     expect(await run('-s', 'list_users')).toMatchObject({stdout: 'alice\t[monitoring, policymaker]\nbob\t[]\n'})
+  })
+
+  it.each([
+    ['4.3.6', '[administrator]'],
+    ['4.4.0', '[<<"administrator">>]'],
+  ])('prints the tags of %s as the Erlang term %s', async (version, term) => {
+    mockOverview(version)
+    get().reply(200, [{name: 'guest', tags: ['administrator']}])
+    expect((await run('list_users', '--formatter', 'erlang')).stdout).toContain(`{tags,${term}}`)
   })
 
   it('reports that an empty list may be filtered for a user with limited permissions', async () => {

@@ -11,7 +11,7 @@ import {callApi} from '../helpers/broker/api.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {openAmqp10} from '../helpers/live/amqp10_client.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
+import {createVhost, getExportedUser, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {StreamClient} from '../helpers/live/stream_client.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
@@ -134,9 +134,9 @@ const users: Record<string, Test> = {
     expect([await logsIn(user, 's3cret'), await logsIn(user, 'hunter2')]).toEqual([false, true])
   },
   async clear_password(run) {
-    const path = await createUser()
+    await createUser()
     await run(user)
-    expect(await get(path)).toMatchObject({password_hash: '', tags: ['management']})
+    expect(await getExportedUser(broker, user)).toMatchObject({password_hash: '', tags: ['management']})
   },
   delete_user: deletes(createUser, user),
   async hash_password(run) {

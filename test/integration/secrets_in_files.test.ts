@@ -59,7 +59,8 @@ it.each(['s3cret/x', 's3cret?x', 's3cret#x', '1/x/s3cret'])(
     const file = join(directory, 'upstream.json')
     writeFileSync(file, JSON.stringify({uri: `amqp://u:${password}@localhost`}))
     const outcome = await runRmqctl(broker, ['set_parameter', '-p', 'secrets', 'federation-upstream', 'a', `@${file}`])
-    expect(outcome).toMatchObject({exitCode: 69, stderr: expect.stringContaining('percent-encode')})
+    // Recent brokers redact such a URI themselves.
+    expect(outcome).toMatchObject({exitCode: 69, stderr: expect.stringMatching(/percent-encode|<redacted>@localhost/)})
   },
 )
 

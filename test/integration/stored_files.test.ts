@@ -4,7 +4,7 @@ import {join} from 'node:path'
 import {afterEach, beforeEach, describe, expect, inject, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
+import {createVhost, getExportedUser, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
@@ -93,7 +93,7 @@ async function expectDumpedVhost(): Promise<void> {
 
 async function expectDumpedUsers(): Promise<void> {
   expect(await get('/users/stored-app')).toMatchObject({tags: ['management'], limits: {'max-channels': 20}})
-  expect(await get('/users/stored-certificate')).toMatchObject({tags: [], password_hash: ''})
+  expect(await getExportedUser(broker, 'stored-certificate')).toMatchObject({tags: [], password_hash: ''})
   expect(await callApi({...broker, username: 'stored-app', password: 's3cret'}, 'GET', '/whoami')).toMatchObject({
     status: 200,
   })

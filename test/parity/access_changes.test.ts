@@ -11,7 +11,7 @@ import {
   vhost,
   vhostArgs,
 } from '../helpers/live/access_fixture.js'
-import {compareChanges, compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
+import {compareChanges, compareOutcomes, invalidJsonDifference, type ParityCase} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
@@ -74,9 +74,9 @@ const limits: ParityCase[] = [
   {args: limitVhost('{"b":[1],"a":{"c":null}}')},
   {args: limitVhost('{"max-queues":"x"}')},
   {args: limitVhost('{"max-queues":"x","max-connections":1.5}', ...jsonArgs)},
-  {args: limitVhost('bad')},
-  {args: limitVhost('')},
-  {args: limitVhost("{'a':1}{")},
+  {args: limitVhost('bad'), differs: invalidJsonDifference},
+  {args: limitVhost(''), differs: invalidJsonDifference},
+  {args: limitVhost("{'a':1}{"), differs: invalidJsonDifference},
   {args: ['set_vhost_limits', '-p', unknownVhost, '{"max-connections":10}']},
   {args: ['set_vhost_limits', '-p', unknownVhost, '{"max-connections":10}', ...jsonArgs]},
   {args: ['clear_vhost_limits', ...vhostArgs]},
@@ -96,7 +96,7 @@ const limits: ParityCase[] = [
   {args: limitUser('{"max-connections":1,"max-channels":1.5}', ...jsonArgs)},
   {args: limitUser('{"b":2,"max-channels":1,"a":1}')},
   {args: limitUser(JSON.stringify({['b'.repeat(30)]: [2], ['a'.repeat(30)]: 'x'}))},
-  {args: limitUser('bad')},
+  {args: limitUser('bad'), differs: invalidJsonDifference},
   {args: ['set_user_limits', unknownUser, '{"max-channels":10}']},
   {args: ['set_user_limits', unknownUser, '{"bogus":10}']},
   {args: ['set_user_limits', unknownUser, '{}', ...jsonArgs]},

@@ -5,6 +5,7 @@ import {createAccessFixture, unknownUser, unknownVhost, user, vhost, vhostArgs} 
 import {canPrintListsAsCsv, compareOutcomes, compareRows, type ParityCase} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const {create, clear} = createAccessFixture(broker)
 const bare = 'acc_bare'
@@ -107,13 +108,14 @@ describe('user tags', () => {
     return outcome
   }
 
-  it('lets a policymaker set and clear the limits of a virtual host', async () => {
-    expect(await runWithTag('policymaker', 'set_vhost_limits', '-p', bare, '{"max-queues":3}')).toMatchObject({
+  const limitsTag = isVersionAtLeast('4.3.8') ? 'administrator' : 'policymaker'
+  it(`lets the tag ${limitsTag} set and clear the limits of a virtual host`, async () => {
+    expect(await runWithTag(limitsTag, 'set_vhost_limits', '-p', bare, '{"max-queues":3}')).toMatchObject({
       exitCode: 0,
     })
     const listed = await runWithTag('management', 'list_vhost_limits', '-p', bare)
     expect(listed).toEqual({exitCode: 0, stdout: '{"max-queues":3}\n', stderr: ''})
-    expect(await runWithTag('policymaker', 'clear_vhost_limits', '-p', bare)).toMatchObject({exitCode: 0})
+    expect(await runWithTag(limitsTag, 'clear_vhost_limits', '-p', bare)).toMatchObject({exitCode: 0})
   })
 
   for (const [tag, ...args] of [

@@ -7,6 +7,7 @@ import {compareChanges, compareOutcomes, type ParityCase} from '../helpers/live/
 import {broker} from '../helpers/live/shared_broker.js'
 import {clearState, namePrefix, snapshotState} from '../helpers/live/state.js'
 import {runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const isOld = inject('version') === '3.10.8'
 
@@ -158,8 +159,11 @@ describe('tags that the API would change', () => {
 
   it('has a reason to refuse a non-ASCII tag of a user', async () => {
     const path = `/users/${namePrefix}_nopassword`
-    await callApi(broker, 'PUT', path, {password_hash: '', tags: 'ä'})
-    expect((await callApi(broker, 'GET', path)).body.tags).toEqual(['Ã¤'])
+    await callApi(broker, 'PUT', path, {password_hash: '', tags: 'Å'})
+    const {body} = await callApi(broker, 'GET', path)
+    await callApi(broker, 'PUT', path, {password_hash: '', tags: ''})
+    // 4.4 cuts the character in half, and then cannot list the user.
+    expect(body?.tags).toEqual(isVersionAtLeast('4.4') ? undefined : ['Ã\x85'])
   })
 
   it('refuses to change the password of a user who has such a tag', async () => {

@@ -163,12 +163,15 @@ const named = Object.entries(failing).map(
 
 /** The tools differ only on stdout for every command that fails, so one test covers all. */
 function describeTraces() {
+  const printsTraces = !isVersionAtLeast('4.3.7')
   for (const [command, each] of named) {
     it(`${command} prints no stack trace for a value that it cannot process`, async () => {
-      recordDifference('rabbitmqctl prints a stack trace on stdout')
+      if (printsTraces) recordDifference('rabbitmqctl prints a stack trace on stdout')
       for (const args of each) {
         const [rmqctlOutcome, rabbitmqctlOutcome] = [await runRmqctl(broker, args), await runRabbitmqctl(broker, args)]
-        expect(rabbitmqctlOutcome.stdout, args.join(' ')).toMatch(/\{RabbitMQCtl, :maybe_run_command, 3,/)
+        expect(rabbitmqctlOutcome.stdout, args.join(' ')).toMatch(
+          printsTraces ? /\{RabbitMQCtl, :maybe_run_command, 3,/ : /^$/,
+        )
         expect(rmqctlOutcome, args.join(' ')).toEqual({
           ...rabbitmqctlOutcome,
           stdout: '',
@@ -282,6 +285,12 @@ describe('erlang_cookie_sources', () => {
     const args = ['erlang_cookie_sources', ...format]
     const rabbitmqctlOutcome = await runRabbitmqctl(broker, args, {tool: 'rabbitmq-diagnostics', env})
     const supported = await runRmqctl(broker, args, {link: createToolLink('rabbitmq-diagnostics'), env})
+    if (!isVersionAtLeast('4.4') && !format.includes('json')) {
+      recordDifference('the last heading follows 4.4')
+      const plain = stripVTControlCharacters(rabbitmqctlOutcome.stdout)
+      expect(plain).toContain('Env variable  (Deprecated)\n')
+      rabbitmqctlOutcome.stdout = plain.replace('  (Deprecated)', '')
+    }
     return [supported, rabbitmqctlOutcome].map((outcome) => ({
       ...outcome,
       stdout: normalizeKeyOrder(outcome.stdout),

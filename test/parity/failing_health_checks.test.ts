@@ -8,7 +8,7 @@ import {findFreePorts} from '../helpers/broker/ports.js'
 import {CertificateAuthority} from '../helpers/certificates.js'
 import {waitForBroker} from '../helpers/live/clients.js'
 import {compareOn, compareOnce, type ParityCase, sortJsonKeys} from '../helpers/live/compare.js'
-import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
+import {createToolLink, recordDifference, runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const version = inject('version')
@@ -45,8 +45,14 @@ describe('an unhealthy node', () => {
 
   describe('whose certificates expire', () => {
     /** Sorts the keys of Elixir maps, for versions whose maps have no order. */
-    const steady = (text: string) =>
+    const sorted = (text: string) =>
       isOld || !text.startsWith('%{') ? sortJsonKeys(text) : text.split('\n').map(sortedMap).join('\n')
+    function steady(text: string): string {
+      if (!isVersionAtLeast('4.3.7')) return sorted(text)
+      recordDifference('from 4.3.7, the API does not name the files')
+      const withoutFiles = text.replace(/"?(ca)?certfile"?: ?"[^"]+",? ?/g, '')
+      return sorted(withoutFiles.replace(/, ?\}/g, '}'))
+    }
     const sortedMap = (line: string) =>
       line.replace(/^%\{(.*)\}$/, (_, members: string) =>
         members

@@ -2,11 +2,18 @@ import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
 import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
-import {compareChanges, compareOutcomes, compareRows, type ParityCase} from '../helpers/live/compare.js'
+import {
+  compareChanges,
+  compareOutcomes,
+  compareRows,
+  invalidJsonDifference,
+  type ParityCase,
+} from '../helpers/live/compare.js'
 import {emptyVhost} from '../helpers/live/empty_vhost.js'
 import {createVhost} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {exportWithRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const version = inject('version')
 const isOld = version === '3.10.8'
@@ -132,6 +139,12 @@ const globalCases: ParityCase[] = [
     args: ['set_global_parameter', 'par_new', value],
   })),
   {args: ['set_global_parameter', 'par_old', '1', ...json]},
+  {
+    args: ['set_global_parameter', 'par_new', '{"uri":"amqp://u:bunny@h/v?a=1"}'],
+    ...(!isVersionAtLeast('4.3.7') && {
+      differs: {reason: 'the banner hides credentials, as from 4.3.7', stdout: /to "\{"uri":"amqp:\/\/h\/v"\}"/},
+    }),
+  },
   {args: ['set_global_parameter', specialName, '[1]', '-q']},
   {args: ['set_global_parameter', 'par_new', '1', '--dry-run']},
   ...(isOld ? [{args: ['set_global_parameter', 'par_new', 'bad']}] : []),
@@ -164,7 +177,7 @@ const operatorCases: ParityCase[] = [
   {args: operatorSet('{"max-length":-1}')},
   {args: operatorSet('{"max-length":1.0}')},
   {args: operatorSet('{}')},
-  {args: operatorSet('{bad')},
+  {args: operatorSet('{bad'), differs: invalidJsonDifference},
   {args: ['set_operator_policy', ...inVhost, 'p', '(', one]},
   {args: ['set_operator_policy', '-p', 'par none', 'p', '^x', one]},
   {args: ['clear_operator_policy', ...inVhost, 'old']},

@@ -66,10 +66,9 @@ async function expectClosing(command: string, column: string, count: number) {
 const formatters = ['table', 'json', 'csv', 'erlang']
 const columns = ['conn_name', 'port', 'peer_port', 'host', 'peer_host', 'ssl', 'connection_state', 'channel_max']
 
-const hasProperties = !isVersionAtLeast('4.2')
+const hasProperties = !isVersionAtLeast('4.2') || isVersionAtLeast('4.4')
 const noProperties = {
-  reason: 'from 4.2, the API omits STOMP client properties',
-  since: '4.2',
+  reason: 'on 4.2 and 4.3, the API omits STOMP client properties',
   exitCode: 0,
   stdout: /^.*\b1\b.*\[\]/m,
 }
@@ -99,9 +98,11 @@ describe('side by side: list_stomp_connections', () => {
     broker,
     (hasProperties ? formatters : ['table']).map((formatter) => ({
       args: ['-s', 'list_stomp_connections', 'channels', 'client_properties', '--formatter', formatter],
-      differs: noProperties,
+      ...(!hasProperties && {differs: noProperties}),
     })),
   )
+
+  if (isVersionAtLeast('4.4')) compareRows(broker, [{args: ['list_stomp_connections', 'name', 'user', 'version']}])
 
   it('prints the protocol version', async () => {
     expect(await runRmqctl(broker, ['-s', 'list_stomp_connections', 'version'])).toMatchObject({stdout: '1.2\n'})

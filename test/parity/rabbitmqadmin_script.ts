@@ -20,11 +20,11 @@ const downloadScript = async ({url}: {url: string}) => {
   return response.ok ? response.text() : undefined
 }
 
-/** 4.3 no longer serves the script, so the script of 4.0.5 is used there. */
+/** 4.3 no longer serves the script, so the script of 4.2.5 is used there. */
 async function fetchScript(broker: Broker): Promise<string> {
   let text = await downloadScript(broker)
   if (text === undefined) {
-    const olderBroker = await startBroker({version: '4.0.5'})
+    const olderBroker = await startBroker({version: '4.2.5'})
     text = await downloadScript(olderBroker).finally(() => olderBroker.stop())
   }
   const script = join(workDirectory, 'rabbitmqadmin')

@@ -53,7 +53,8 @@ afterAll(async () => {
 })
 
 const upstream = '{"uri":"amqp://localhost"}'
-const uri = `amqp:///${v}`
+// From 4.3.8 on, only an administrator may omit the password.
+const uri = `amqp://${nameOf('policymaker', 'all')}:s3cret@/${v}`
 const shovel = JSON.stringify({'src-uri': uri, 'src-queue': 'classic', 'dest-uri': uri, 'dest-queue': 'stream'})
 const withVhost = (...argv: string[]) => [argv[0] ?? '', ...inVhost, ...argv.slice(1)]
 
@@ -262,6 +263,16 @@ const isLenient = (args: string[]) =>
   !isVersionAtLeast('4.3') &&
   args.some((arg) => arg === 'quorum_status' || arg === 'list_stream_tracking')
 
+/** The commands that need a higher tag from a version on, which their help also names. */
+const raisedTags: [name: string, since: string, tag: Tag][] = [
+  ['check_for_quorum_queues_without_an_elected_leader', '4.3.7', 'administrator'],
+  ['set_vhost_limits', '4.3.8', 'administrator'],
+  ['clear_vhost_limits', '4.3.8', 'administrator'],
+  ['check_virtual_hosts', '4.3.9', 'monitoring'],
+]
+const findRaisedTag = (args: string[]) =>
+  raisedTags.find(([name, since]) => args.includes(name) && isVersionAtLeast(since))?.[2]
+
 const listShovels = async () => (await callApi(broker, 'GET', '/shovels')).body
 
 const asAdministrator = (args: string[]) => runAsUser(nameOf('administrator', 'all'), args)
@@ -291,7 +302,7 @@ for (const [tag, grant, all] of lines) {
     })
 
     it.each(all.map((args) => [args.join(' '), args] as const))('is enough for %s', async (_, args) => {
-      const {exitCode, stderr} = await runAsUser(nameOf(tag, grant), args)
+      const {exitCode, stderr} = await runAsUser(nameOf(findRaisedTag(args) ?? tag, grant), args)
       // The broker leaks the connection of a shovel that is deleted while it connects.
       if (args.includes(shovel)) await expect.poll(listShovels).toMatchObject([{state: 'running'}])
       if (exitCode !== 0) expect({exitCode, stderr}).toMatchObject({exitCode: (await asAdministrator(args)).exitCode})

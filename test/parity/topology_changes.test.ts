@@ -2,7 +2,7 @@ import amqp, {type ChannelModel, type ConfirmChannel} from 'amqplib'
 import {afterAll, beforeAll, beforeEach, describe, expect, inject, it, onTestFinished, vi} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
-import {compareChanges, compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
+import {compareChanges, compareOutcomes, invalidJsonDifference, type ParityCase} from '../helpers/live/compare.js'
 import {emptyVhost} from '../helpers/live/empty_vhost.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
@@ -20,11 +20,15 @@ const json = ['--formatter', 'json']
 let connection: ChannelModel
 let channel: ConfirmChannel
 
-beforeAll(async () => {
-  await createVhost(broker, vhost)
+async function connect() {
   connection = await amqp.connect(`${broker.amqpUrl}/${segment}`)
   channel = await connection.createConfirmChannel()
   await channel.prefetch(2)
+}
+
+beforeAll(async () => {
+  await createVhost(broker, vhost)
+  await connect()
 })
 afterAll(async () => {
   await connection?.close()
@@ -136,13 +140,13 @@ const policyCases: ParityCase[] = [
   {args: set('{"bogus":1,"<&>":"x"}')},
   {args: ['set_policy', ...inVhost, 'p', '[', one]},
   {args: ['set_policy', ...inVhost, 'p', '(ä', one]},
-  {args: set('{bad')},
-  {args: set('')},
-  {args: set('{"a":1}{', ...json)},
-  {args: set('{ä日 "b"\n')},
-  {args: set(`{"${'x'.repeat(90)}"`)},
+  {args: set('{bad'), differs: invalidJsonDifference},
+  {args: set(''), differs: invalidJsonDifference},
+  {args: set('{"a":1}{', ...json), differs: invalidJsonDifference},
+  {args: set('{ä日 "b"\n'), differs: invalidJsonDifference},
+  {args: set(`{"${'x'.repeat(90)}"`), differs: invalidJsonDifference},
   {args: ['set_policy', '-p', 'tpc none', 'p', '^x', one]},
-  {args: ['set_policy', '-p', 'tpc none', 'p', '^x', '{bad']},
+  {args: ['set_policy', '-p', 'tpc none', 'p', '^x', '{bad'], differs: invalidJsonDifference},
   {
     args: ['set_policy', '-p', 'tpc none', 'p', '[', one],
     differs: {reason: 'the API checks the virtual host first', exitCode: 65, stderr: /'tpc none' does not exist/},
@@ -238,11 +242,16 @@ describe('known differences', () => {
 describe('an administrator without permissions in the virtual host', () => {
   it.each(['purge_queue', 'delete_queue'])('can run %s under the name rmqctl, as with rabbitmqctl', async (command) => {
     const path = `/permissions/${segment}/guest`
-    onTestFinished(() => sendRequest(broker, 'PUT', path, {configure: '.*', write: '.*', read: '.*'}))
+    onTestFinished(async () => {
+      await sendRequest(broker, 'PUT', path, {configure: '.*', write: '.*', read: '.*'})
+      await connect()
+    })
     const args = [command, ...inVhost, 'classic full']
     await prepareQueues()
     const {stdout} = await runRabbitmqctl(broker, args)
     await prepareQueues()
+    // From 4.3.9 and 4.4.2 on, the broker would close it.
+    await connection.close()
     await callApi(broker, 'DELETE', path)
     expect(await runRmqctl(broker, args, asRmqctl)).toMatchObject({exitCode: 0, stdout})
     expect(await callApi(broker, 'GET', path)).toMatchObject({status: 404})

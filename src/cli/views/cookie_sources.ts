@@ -39,7 +39,7 @@ export const formatCookieSources = (sources: CookieSources, bold: (heading: stri
   `\n${bold('Cookie CLI Switch')}`,
   `--erlang-cookie value set? ${sources.switch_cookie_set}`,
   `--erlang-cookie value length: ${sources.switch_cookie_value_length}`,
-  `\n${bold('Env variable ')} ${bold('(Deprecated)')}`,
+  `\n${bold('Env variable')}`,
   `RABBITMQ_ERLANG_COOKIE value set? ${sources.os_env_cookie_set}`,
   `RABBITMQ_ERLANG_COOKIE value length: ${sources.os_env_cookie_value_length}`,
 ]

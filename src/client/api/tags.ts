@@ -2,10 +2,10 @@ import {ToolError} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
 import {nodeSupports} from './versions.js'
 
-/** The whitespace that the API trims from virtual host tags with Erlang's string:trim/1, as a character class. */
+/** The whitespace that the API trims from tags with Erlang's string:trim/1. Before 4.4, it trims only spaces from those of users. */
 const whitespace = String.raw`[\t-\r \x85\u200e\u200f\u2028\u2029]`
 
-const outerWhitespacePatterns = {user: /^ | $/, vhost: new RegExp(`^${whitespace}|${whitespace}$`)}
+const outerWhitespacePattern = new RegExp(`^${whitespace}|${whitespace}$`)
 
 /**
  * Checks that the API would store tags unchanged, which can depend on the version: `GET /api/overview`.
@@ -14,7 +14,7 @@ const outerWhitespacePatterns = {user: /^ | $/, vhost: new RegExp(`^${whitespace
  */
 export async function assertStorableTags(
   client: HttpClient,
-  owner: keyof typeof outerWhitespacePatterns,
+  owner: 'user' | 'vhost',
   tags: string[] | string,
 ): Promise<void> {
   const throwTagError = (tag: string, effect: string) => {
@@ -22,10 +22,10 @@ export async function assertStorableTags(
   }
   for (const tag of [tags].flat()) {
     if (/[^\0-\x7f]/.test(tag)) {
-      // Every version up to 4.3 stores each UTF-8 byte of a user's tag as a character.
+      // Every version up to 4.3 stores each UTF-8 byte of a user's tag as a character. 4.4 trims such bytes, as in Å.
       if (owner === 'user') throwTagError(tag, 'would corrupt')
       if (!(await nodeSupports(client, 'unicodeVhostTags'))) throwTagError(tag, 'of this version would corrupt')
     }
-    if (outerWhitespacePatterns[owner].test(tag)) throwTagError(tag, 'would trim')
+    if (outerWhitespacePattern.test(tag)) throwTagError(tag, 'would trim')
   }
 }

@@ -215,6 +215,13 @@ export const csvListDifference: KnownDifference = {
   stdout: /^.*"\[.*\]".*$/m,
 }
 
+/** For a command line with invalid JSON. */
+export const invalidJsonDifference: KnownDifference = {
+  reason: 'from 4.4, rabbitmqctl names the invalid byte instead of quoting the JSON',
+  since: '4.4',
+  stderr: /Could not parse JSON document: \{error,\s*\{failed_to_decode_json,/,
+}
+
 /** `prepare` creates the state that a change starts from, and `state` reads whatever the change may modify. */
 export interface StateFixture {
   prepare: () => Promise<void>
