@@ -12,6 +12,7 @@ import type {Redactor} from '../../../output/redactor.js'
 import {preflight, type Requirements, type ResourceAccess} from '../../preflight.js'
 import {temporaryObjectName} from '../../replace/item.js'
 import {countAdditionalQueues, queueReplacementRequirements} from '../../replace/requirements.js'
+import {hasLocalUri, withLocalUriTag} from '../../state/link_uris.js'
 import {assertNoPartition} from '../../state/partitions.js'
 import {binding, exchange, parameter, permission, queue, user, vhost as vhostKind, vhostLimits} from '../kinds/index.js'
 import {mergeRaisedLimits} from '../kinds/vhost_limits.js'
@@ -28,6 +29,7 @@ export async function preflightPlan(client: HttpClient, plan: Plan, ifNoEntry?: 
   try {
     for (const requirements of [...plan.recoveries.map(toRecoveryRequirements), ...listRequirements(plan, name)])
       await preflight(client, {...requirements, ifNoEntry})
+    if (needsLocalUri(plan)) await preflight(client, await withLocalUriTag(client, {purpose: localUriPurpose}))
     await checkLinks(client, plan, name)
   } catch (error) {
     if (!(error instanceof NothingChanged) || plan.recoveries.length === 0) throw error
@@ -39,6 +41,13 @@ export async function preflightPlan(client: HttpClient, plan: Plan, ifNoEntry?: 
     .map(({action, item}) => [String(item.name), action === 'delete' ? undefined : item] as const)
   await checkLockout(client, new Map(userChanges))
 }
+
+const localUriPurpose = 'move the messages of a queue, or give a link a URI without a host and a password'
+
+const needsLocalUri = ({changes, recoveries}: Plan): boolean =>
+  changes.some(movesMessages) ||
+  changes.some(({kind, action, item}) => kind === parameter && action !== 'delete' && hasLocalUri(item)) ||
+  recoveries.some((recovery) => toRecoveryRequirements(recovery).plugins?.length)
 
 async function checkLinks(client: HttpClient, {changes}: Plan, username: string): Promise<void> {
   const written = changes.filter(({action}) => action !== 'delete')

@@ -134,7 +134,8 @@ async function moveRemainingMessages(group: QueueGroup, member: QueueReplacement
   }
 }
 
-function createLeftoverError(
+/** Returns the error (3) for messages that stay in a temporary queue. `reason` is a clause. */
+export function createLeftoverError(
   {client}: QueueGroup,
   {item, tempQueue}: QueueReplacement,
   reason: string,

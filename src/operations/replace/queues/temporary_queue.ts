@@ -2,6 +2,7 @@ import * as queues from '../../../client/api/queues/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {writeIf} from '../../../client/http/revalidation.js'
+import {clock} from '../../../lib/clock.js'
 import {isForbidden, ToolError} from '../../../lib/errors.js'
 import type {Queue} from '../../../model/queue.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
@@ -10,6 +11,7 @@ import {assertMayDeliver} from '../../messages/lasting_exchange.js'
 import {assertNoRetryDelay} from '../../messages/move/delivery_limit.js'
 import {canCheckPermissions} from '../../preflight.js'
 import {countReady, fetchDepth} from '../../state/counts.js'
+import {countDelayedArrivals} from '../../state/delayed_messages.js'
 import {loadVhost} from '../../state/load.js'
 import {measureArrivalRisks} from '../../state/risks.js'
 import {generateTemporaryName} from '../../temporary.js'
@@ -18,6 +20,7 @@ import type {ReplacementItem} from '../item.js'
 import {hasOldQueue, toTemporaryQueue} from './definition.js'
 import {declareQueue, type QueueGroup, type QueueReplacement} from './group.js'
 import {fetchReplicaArguments} from './members.js'
+import {createLeftoverError} from './restore.js'
 import {setTemporaryPolicy} from './temporary_policy.js'
 
 /**
@@ -111,10 +114,19 @@ async function proveDeadLetterAccess(client: HttpClient, {vhost, from}: Replacem
   await ignoreNotFound(queues.remove(client, vhost, name, []))
 }
 
-/** Deletes the temporary queues. One that has received another message stays, and its replacement fails (69). */
-export const deleteTemporaryQueues = (group: QueueGroup): Promise<void> =>
-  group.forEachJournaled(
-    group.members.filter(({hasTempQueue}) => hasTempQueue),
+/**
+ * Deletes the temporary queues. One that has received another message stays, and its replacement fails (69). So does one with
+ * delayed messages (3).
+ */
+export async function deleteTemporaryQueues(group: QueueGroup): Promise<void> {
+  const members = group.members.filter(({hasTempQueue}) => hasTempQueue)
+  const since = clock.now()
+  await group.forEach(members, async (member) => {
+    const count = await countDelayedArrivals(group.client, member.tempQueue, since)
+    if (count > 0) throw createLeftoverError(group, member, `messages for '${member.item.name}' are delayed`, count)
+  })
+  await group.forEachJournaled(
+    members,
     ({tempQueue}) => ({action: 'delete', queue: tempQueue.name}),
     async ({tempQueue}) => {
       const isDeleted = await writeIf(
@@ -126,3 +138,4 @@ export const deleteTemporaryQueues = (group: QueueGroup): Promise<void> =>
         throw new ToolError(`the temporary queue '${tempQueue.name}' is still receiving messages.`, 'unavailable')
     },
   )
+}

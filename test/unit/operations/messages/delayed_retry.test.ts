@@ -338,3 +338,18 @@ describe('messages that a publisher has delayed', () => {
     expect(broker.leftovers.some((name) => name.endsWith('-staging-0'))).toBe(withheld > 0)
   })
 })
+
+it.each([
+  [3, 3],
+  [0, 0],
+])('a replacement whose temporary queue delays %i messages exits with %i', async (withheld, exitCode) => {
+  addJobs({}, {version: '4.4.2'})
+  broker.on(/^PUT \/parameters/, () => {
+    for (const [name, queue] of broker.queues) {
+      const get = () => queue.messages.length + withheld
+      if (name.startsWith('rmqctl-')) queue.overrides = Object.defineProperty({}, 'messages', {enumerable: true, get})
+    }
+  })
+  expect(await replaceJobs()).toMatchObject({exitCode})
+  expect([...broker.queues.keys()].some((name) => name.startsWith('rmqctl-'))).toBe(withheld > 0)
+})

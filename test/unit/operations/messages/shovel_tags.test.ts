@@ -1,5 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 import {useFakeClock} from '../../../helpers/clock.js'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
 import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run} from '../../../helpers/run.js'
@@ -13,6 +14,7 @@ beforeEach(() => {
 async function runAsUser(tag: string, version: string, line: string) {
   const broker = new FakeBroker(version)
   broker.on(/^GET \/whoami/, () => [200, {name: 'ann', tags: [tag]}])
+  broker.addExchange('amq.default', 'direct')
   broker.addQueue('jobs', [], {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'})
   broker.addQueue('failed', createMessages(2, {'x-last-death-queue': 'jobs'}))
   return {...(await run('-q', ...line.split(' '))), writes: broker.writes}
@@ -50,4 +52,24 @@ it.each([
 ])('ends the declaration of a policymaker with the URI %s with %i', async (uri, exitCode) => {
   const line = `${declare} --src-uri ${uri} --dest-uri ${uri}`
   expect(await runAsUser('policymaker', '4.4.2', line)).toMatchObject({exitCode})
+})
+
+describe.each([
+  'queues: [{name: failed, type: quorum}]',
+  'parameters: [{component: shovel, name: s, value: {src-uri: "amqp://", src-queue: failed, dest-uri: "amqp://", dest-queue: jobs}}]',
+])('apply with %s', (definitions) => {
+  const applyOn = (version: string) =>
+    runAsUser(
+      'policymaker',
+      version,
+      `apply --replace --allow-data-loss --ignore-clients ${writeDefinitionsFile(definitions)}`,
+    )
+
+  it('refuses a policymaker on 4.4.1', async () => {
+    expect(await applyOn('4.4.1')).toMatchObject(refusal)
+  })
+
+  it('accepts one on 4.4.0', async () => {
+    expect(await applyOn('4.4.0')).toMatchObject({exitCode: 0})
+  })
 })
