@@ -7,7 +7,13 @@ import {callApi} from '../helpers/broker/api.js'
 import {startBroker} from '../helpers/broker/index.js'
 import {findFreePorts} from '../helpers/broker/ports.js'
 import {waitForBroker} from '../helpers/live/clients.js'
-import {compareOutcomes, compareRows, omitListColumns, type ParityCase} from '../helpers/live/compare.js'
+import {
+  canPrintListsAsCsv,
+  compareOutcomes,
+  compareRows,
+  omitListColumns,
+  type ParityCase,
+} from '../helpers/live/compare.js'
 import {encodeMqttConnect} from '../helpers/live/mqtt_client.js'
 import {runRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
@@ -96,13 +102,15 @@ describe('side by side: list_stomp_connections', () => {
   )
   compareRows(
     broker,
-    (hasProperties ? formatters : ['table']).map((formatter) => ({
-      args: ['-s', 'list_stomp_connections', 'channels', 'client_properties', '--formatter', formatter],
-      ...(!hasProperties && {differs: noProperties}),
-    })),
+    (hasProperties ? formatters.filter((name) => canPrintListsAsCsv || name !== 'csv') : ['table']).map(
+      (formatter) => ({
+        args: ['-s', 'list_stomp_connections', 'channels', 'client_properties', '--formatter', formatter],
+        ...(!hasProperties && {differs: noProperties}),
+      }),
+    ),
   )
 
-  if (isVersionAtLeast('4.4')) compareRows(broker, [{args: ['list_stomp_connections', 'name', 'user', 'version']}])
+  if (isVersionAtLeast('4.4')) compareRows(broker, [{args: ['list_stomp_connections', 'name', 'user', 'connected_at']}])
 
   it('prints the protocol version', async () => {
     expect(await runRmqctl(broker, ['-s', 'list_stomp_connections', 'version'])).toMatchObject({stdout: '1.2\n'})
