@@ -39,7 +39,7 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
   static override section = 'Messages'
   static override guides = ['shovel-dynamic']
   static override access =
-    'the administrator tag or, before RabbitMQ 4.3.8 and 4.4.1, the policymaker tag and permissions in both virtual hosts; also the rabbitmq_shovel plugin'
+    'the rabbitmq_shovel plugin, and the administrator tag or, before RabbitMQ 4.3.8 and 4.4.1, the policymaker tag and permissions in both virtual hosts'
   static override exits = {
     differs:
       'Nothing was moved, because messages may be lost or altered, --header names a property, or --rate is unsafe',

@@ -35,7 +35,7 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
   static override section = 'Messages'
   static override guides = ['dlx', 'shovel-dynamic']
   static override access =
-    'the administrator tag (before RabbitMQ 4.3.8 and 4.4.1, the policymaker tag), permissions for all queues in the virtual host, and the rabbitmq_shovel plugin'
+    'the rabbitmq_shovel plugin, the administrator tag (before RabbitMQ 4.3.8 and 4.4.1, the policymaker tag), and permissions for all queues in the virtual host'
   static override exits = {
     differs:
       'Nothing was moved, because a queue of origin was not confirmed, a queue may drop messages, or --rate is unsafe',

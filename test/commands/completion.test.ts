@@ -94,7 +94,7 @@ describe('__complete', () => {
     [['list_queues', '--onl'], '--online\tList only queues on reachable nodes\n:4\n'],
     [['list_queues', '--online', '--onl'], ':4\n'],
     [['list_queues', '--formatter', 'js'], 'json\njson_stream\n:4\n'],
-    [['check_upgrade', '4.'], '4.0\n4.1\n4.2\n4.3\n:4\n'],
+    [['check_upgrade', '4.'], '4.0\n4.1\n4.2\n4.3\n4.4\n:4\n'],
     [['list_queues', '--formatter=ya'], '--formatter=yaml\n:4\n'],
     [['list_queues', 'name', 'message_bytes_r'], 'message_bytes_ram\nmessage_bytes_ready\n:4\n'],
     [['await', 'purge_q'], 'purge_queue\tDelete all ready messages from a queue\n:4\n'],

@@ -90,7 +90,7 @@ describe('queues grow', () => {
   it('sends the change even if the user may not read the status of the queue', async () => {
     expectNode('4.3.0')
     mockQueues([quorum('a', 'rabbit@one')])
-    status('a').reply(401, {error: 'not_authorised', reason: 'User not authorised to access virtual host'})
+    status('a').twice().reply(401, {error: 'not_authorised', reason: 'User not authorised to access virtual host'})
     post('a').reply(204)
     expect(await run(...argv, '-s')).toEqual({exitCode: 0, stdout: '/\ta\t2\tok\n', stderr: ''})
   })

@@ -9,6 +9,7 @@ import {fillQueueByExchange} from '../../helpers/live/queue_messages.js'
 import {sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {asRmqctl, exportWithRabbitmqctl, runRmqctl, runRmqctlInNewProcess} from '../../helpers/live/tools.js'
+import {isVersionAtLeast} from '../../helpers/live/version.js'
 import {TcpProxy} from '../../helpers/tcp_proxy.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'provisioning-'))
@@ -137,6 +138,8 @@ describe('an export of the broker', () => {
     await client.close()
     const {changes, stderr, exitCode} = await planOf('apply', file)
     expect({changes, exitCode}).toEqual({changes: [], exitCode: 0})
+    // From 4.3.8 and 4.4.1 on, the broker does not export them.
+    if (isVersionAtLeast('4.3.8')) return expect(stderr).toBe('')
     // Only a name that someone has chosen may be a typo.
     expect(stderr).toMatch(/^Note: .* needs the queue "reply ä".*\n$/)
     expect((await rmqctl('apply', file)).stdout).toContain('2 bindings in the export ignored')
