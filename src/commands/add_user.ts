@@ -29,7 +29,9 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
     password: passwordArg('Password or its hash'),
   }
   static override flags = {
-    'pre-hashed-password': Flags.boolean({summary: 'The password is a Base64 hash, as hash_password prints it'}),
+    'pre-hashed-password': Flags.boolean({
+      summary: 'The password is a Base64 hash from hash_password, in the algorithm that the broker is configured with',
+    }),
     ...extensionFlags({
       'if-not-exists': Flags.boolean({summary: 'Succeed if the user exists, and keep its password and tags'}),
     }),

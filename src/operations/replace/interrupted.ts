@@ -59,7 +59,7 @@ export const interruptionRules = {
     find: (leftovers) =>
       leftovers.map(({queue: {vhost, name}, tempQueue}) => ({
         objects: [{kind: 'queue', vhost, name}],
-        message: `was full when it was replaced, or its journal was lost, so "${tempQueue.name}" still holds ${describeMessages(countOf(tempQueue))} for it`,
+        message: `was full or had delayed messages when it was replaced, or its journal was lost, so "${tempQueue.name}" still holds ${describeMessages(countOf(tempQueue))} for it`,
         command: ['move_messages', '-p', vhost, '--', tempQueue.name, name],
       })),
   } satisfies DiagnosticRule<readonly LeftoverMessages[]>,

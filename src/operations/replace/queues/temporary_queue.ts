@@ -123,7 +123,8 @@ export async function deleteTemporaryQueues(group: QueueGroup): Promise<void> {
   const since = clock.now()
   await group.forEach(members, async (member) => {
     const count = await countDelayedArrivals(group.client, member.tempQueue, since)
-    if (count > 0) throw createLeftoverError(group, member, `messages for '${member.item.name}' are delayed`, count)
+    const reason = `'${member.item.name}' was replaced, but delayed messages cannot be moved before their x-opt-delivery-time`
+    if (count > 0) throw createLeftoverError(group, member, reason, count)
   })
   await group.forEachJournaled(
     members,
