@@ -147,7 +147,7 @@ describe('import_definitions', () => {
 
     it("imports a file in which only a user's limit differs", async () => {
       await send('PUT', '/user-limits/ops/max-connections', {value: 5})
-      const user = await send('GET', '/users/ops')
+      const user = (await send('GET', '/definitions')).users.find(({name}: {name: string}) => name === 'ops')
       expect(await isSkipped({users: [user]})).toBe(true)
       expect(await isSkipped({users: [{...user, limits: {'max-connections': 6}}]})).toBe(false)
       expect(await send('GET', '/users/ops')).toMatchObject({limits: {'max-connections': 6}})

@@ -210,8 +210,10 @@ describe('the journal of an interrupted run', () => {
       '--password',
       's3cret',
     ]
-    await runUntil(broker, args, whileQueueIsMissing, (kill) => kill())
-    expect(await rmqctl(...args)).toMatchObject({exitCode: 0})
+    // From 4.3.8 and 4.4.1 on, only an administrator can move the messages.
+    const mayMove = !isVersionAtLeast('4.3.8')
+    if (mayMove) await runUntil(broker, args, whileQueueIsMissing, (kill) => kill())
+    expect(await rmqctl(...args)).toMatchObject({exitCode: mayMove ? 0 : 77})
     expect(await drainQueue(broker, 'team', 'orders')).toEqual(ids)
   })
 })
@@ -219,6 +221,7 @@ describe('the journal of an interrupted run', () => {
 describe('a shovel', () => {
   /** Nothing listens at its port, so it moves no messages. */
   const toRemoteUri = (vhost: string) => `amqp://exporter:hunter2@127.0.0.1:1/${vhost}`
+  const tenantUri = 'amqp://tenant:s3cret@/team'
 
   it('on a replaced queue must be in the files, and stays out of the journal', async () => {
     await createOrders('exported')
@@ -250,7 +253,7 @@ describe('a shovel', () => {
   it.runIf(isVersionAtLeast('4.0'))('that is unreadable stops no command in another vhost', async () => {
     await createOrders('neighbour')
     const path = '/parameters/shovel/team/large'
-    const value = {'src-uri': toRemoteUri('far'), 'src-queue': 'x', 'dest-uri': 'amqp:///team', 'reconnect-delay': 0}
+    const value = {'src-uri': toRemoteUri('far'), 'src-queue': 'x', 'dest-uri': tenantUri, 'reconnect-delay': 0}
     await sendRequest(tenant, 'PUT', path, withUnreadableValue({value: {...value, 'src-queue-args': 'unreadable'}}))
     onTestFinished(() => sendRequest(tenant, 'DELETE', path))
     for (const command of ['convert_queues', 'list_parameters'])
@@ -267,7 +270,7 @@ describe('a shovel', () => {
   it('whose remote end has the same names is left alone', async () => {
     await createOrders('namesake')
     const path = '/parameters/shovel/team/import'
-    const value = {'src-uri': toRemoteUri('namesake'), 'src-queue': 'orders', 'dest-uri': 'amqp:///team'}
+    const value = {'src-uri': toRemoteUri('namesake'), 'src-queue': 'orders', 'dest-uri': tenantUri}
     await sendRequest(tenant, 'PUT', path, {value})
     let shovels: unknown
     const {exitCode, output} = await runUntil(
