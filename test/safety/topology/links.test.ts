@@ -15,7 +15,7 @@ const ids = Array.from({length: 200}, (_, id) => `${id}`)
 const send = (method: string, path: string, body?: object) => sendRequest(broker, method, path, body)
 const declareQueue = (vhost: string, name: string) => send('PUT', `/queues/${vhost}/${name}`, {durable: true})
 
-/** Runs a command line as a user who has only the policymaker tag. */
+/** Runs a command line as a user with the least tag that may give a link a URI without a host. */
 const rmqctl = (line: string) =>
   runRmqctl(broker, ['-q', '-p', near, '--username', user, '--password', password, ...line.split(' ')], {
     ...asRmqctl,
@@ -34,7 +34,7 @@ async function createSource(name: string) {
 }
 
 beforeAll(async () => {
-  await send('PUT', `/users/${user}`, {password, tags: 'policymaker'})
+  await send('PUT', `/users/${user}`, {password, tags: isVersionAtLeast('4.3.8') ? 'administrator' : 'policymaker'})
   for (const vhost of [near, far]) await createVhost(broker, vhost, ['guest', user])
 })
 afterAll(async () => {
