@@ -129,7 +129,7 @@ class Move {
     readonly initial: InitialDepths,
   ) {
     this.result = createResult(Math.min(options.total, initial.source.messages))
-    if (options.pacer && !options.filter) options.pacer.total = this.result.total
+    if (options.pacer?.isStaged === false) options.pacer.total = this.result.total
     this.shovelName = generateMoveName(options.source)
     this.#minPrefetchCount = options.backlog.sampler.minPrefetchCount
     // The client exists only for this move, so each of its delays may have outdated the checks of the destination.
@@ -196,11 +196,11 @@ class Move {
 
   /** One shovel moves all messages if each further one could drop, delay or duplicate some, or if the route paces them. */
   async #planLargestChunk(): Promise<Chunk> {
-    const {source, route, filter, pacer} = this.options
+    const {source, route, pacer} = this.options
     const {total} = this.result
     const isCancellable = total > defaultChunkSize && (await mayMissAcknowledgements(this.client, source))
     // Each shovel requeues the messages that it has prefetched beyond its chunk.
-    const isSingle = source.risk || source.retryDelay || isCancellable || (filter && pacer)
+    const isSingle = source.risk || source.retryDelay || isCancellable || pacer?.isStaged
     return {size: isSingle ? total : toChunkSize(route), isCancellable}
   }
 
@@ -210,11 +210,11 @@ class Move {
    * @returns `undefined` if the destination is full, or the wait was interrupted
    */
   async #planNextChunk(largest: Chunk): Promise<Chunk | undefined> {
-    const {route, filter, pacer} = this.options
+    const {route, pacer} = this.options
     const {moved, total} = this.result
     if (this.#capacity === 0 && moved > 0) this.#capacity = await this.#fetchCapacity()
     const size = Math.min(largest.size, this.#capacity, total - moved)
-    const chunk = {...largest, size, ...(!filter && (await pacer?.next(route, size)))}
+    const chunk = {...largest, size, ...(!pacer?.isStaged && (await pacer?.next(route, size)))}
     return chunk.size === 0 ? undefined : chunk
   }
 

@@ -33,9 +33,11 @@ export class Pacer {
   /** The number of redelivered messages at the head of the queue, before the first chunk and now. */
   readonly #redelivered = {initial: 0, current: 0}
 
+  /** @param isStaged whether one shovel stages all messages, and only their deliveries are paced */
   constructor(
     readonly rate: number,
     readonly signal: AbortSignal,
+    readonly isStaged = false,
   ) {}
 
   /**
@@ -43,6 +45,7 @@ export class Pacer {
    * attempts left. Call it after the checks that may take a sample, and before the move opens its route.
    */
   async inspect(sampler: Sampler): Promise<void> {
+    if (this.isStaged) return
     await sampler.findRedelivered()
     const {minPrefetchCount: count, spareDeliveries, source} = sampler
     const chunkCount = Math.min(maxExtraDeliveries, Math.ceil(count / this.rate))
@@ -97,7 +100,7 @@ export async function planPace(client: HttpClient, rate: number | undefined, req
   if (rate === undefined || selected <= rate) return undefined
   const reason = await findPaceObstacle(client, request)
   if (reason) throw new ToolError(`nothing was moved: --rate needs many small shovels, but ${reason}.`, 'differs')
-  return new Pacer(rate, signal)
+  return new Pacer(rate, signal, request.filter !== undefined)
 }
 
 async function findPaceObstacle(client: HttpClient, {source, filter}: PaceRequest): Promise<string | undefined> {

@@ -230,7 +230,7 @@ class Requeue {
       return typeof choice === 'object' ? choice.routingKey : undefined
     }
     const sorting = {selected, origins: this.#origins, approve, findKey}
-    if (!options.filter) await options.pacer?.inspect(options.backlog.sampler)
+    await options.pacer?.inspect(options.backlog.sampler)
     const route = new RequeueRoute(client, options.source, {...options, ...sorting})
     await route.openTo(queues)
     // The route checks the availability of the queues that it has messages for.

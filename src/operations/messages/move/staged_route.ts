@@ -105,7 +105,7 @@ export class StagedRoute extends TemporaryRoute {
 
   /** The share of a chunk that --header selects is unknown, so its messages are paced only when they are delivered. */
   get #pacer(): Pacer | undefined {
-    return this.#options.filter && this.#options.pacer
+    return this.#options.pacer?.isStaged ? this.#options.pacer : undefined
   }
 
   /** Adds to the error of a failed move how many messages each queue has received. */

@@ -21,7 +21,7 @@ interface QueueMove extends MoveRequest {
 export async function moveToQueue(client: HttpClient, io: Io, move: QueueMove): Promise<MoveResult> {
   const {source, destination, total, filter} = move
   if (total === 0) return createResult(0)
-  if (filter) return moveSelected(client, io, move)
+  if (filter || move.pacer?.isStaged) return moveSelected(client, io, move)
   const isFull = destination.mayReject && (await destination.fetchCapacity(move.backlog.since)) === 0
   if (isFull) return {...createResult(total), rejected: total}
   await move.pacer?.inspect(move.backlog.sampler)
