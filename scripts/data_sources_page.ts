@@ -17,7 +17,7 @@ const sections: Record<ResourceName, {title: string; commands: string; notes: st
     title: 'Queues',
     commands: 'list_queues check_queue describe_queue',
     notes: `- The other fields include \`consumers\`, \`memory\`, \`message_bytes\` and rates. A new queue has none of these yet, so a command that
-  needs them waits for its first statistics.
+  needs them waits for its first statistics. With the monitoring tag, \`list_queues\` counts the listed [consumers](#consumers) instead.
 - Only classic queues count their messages on request. The counts of **quorum queues and streams** are statistics. Those of rabbitmqctl
   lag too, by up to one [tick](glossary.md#tick).`,
   },

@@ -4,7 +4,7 @@ import {repeatable, timeout, vhost} from '../cli/parser/flags.js'
 import {type Condition, limitsConsumers, parseSelection, type Selection} from '../cli/views/conditions.js'
 import {queueColumns} from '../cli/views/queues.js'
 import * as consumers from '../client/api/consumers.js'
-import {awaitAllConsumers} from '../client/api/new_consumers.js'
+import {awaitConsumers} from '../client/api/new_consumers.js'
 import type {Queue} from '../client/api/queues/index.js'
 import * as queues from '../client/api/queues/index.js'
 import {listUnavailable} from '../client/api/queues/unavailable.js'
@@ -94,7 +94,9 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     const dueAt = clock.now() + collectionDelayMs
     const {reliesOnNoConsumers, ...result} = await this.#check()
     if (!reliesOnNoConsumers || this.scope.isRepeated) return result
-    return (await awaitAllConsumers(this.client, this.flags.vhost, dueAt)) ? this.#check() : result
+    return (await awaitConsumers(this.client, {kind: 'client', vhost: this.flags.vhost, dueAt}))
+      ? this.#check()
+      : result
   }
 
   async #check(): Promise<CheckResult & {reliesOnNoConsumers?: boolean}> {

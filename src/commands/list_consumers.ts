@@ -3,7 +3,7 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {withClientNames} from '../client/api/connections/index.js'
 import type {Consumer} from '../client/api/consumers.js'
 import * as consumers from '../client/api/consumers.js'
-import {awaitNewWorkers} from '../client/api/new_workers.js'
+import {awaitConsumers} from '../client/api/new_consumers.js'
 import {type Columns, column, extension, fields, fromAtoms, paths, pidColumn, tableColumn} from '../output/columns.js'
 
 /** The columns, in the same order as in rabbitmqctl. */
@@ -54,8 +54,8 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
     return this.query.isAllVhosts ? super.banner() : `Listing consumers in vhost ${this.flags.vhost} ...`
   }
 
-  protected override awaitNewItems(_fields: string[], vhost: string | undefined) {
-    return awaitNewWorkers(this.client, vhost)
+  protected override async awaitNewItems(_fields: string[], vhost: string | undefined) {
+    await awaitConsumers(this.client, {kind: 'worker', vhost})
   }
 
   protected override async items(fields: string[], vhost: string | undefined) {

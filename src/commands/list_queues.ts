@@ -3,8 +3,9 @@ import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {queueColumns} from '../cli/views/queues.js'
 import {fetchListedCounts} from '../client/api/consumers.js'
-import {awaitNewWorkers} from '../client/api/new_workers.js'
+import {awaitConsumers} from '../client/api/new_consumers.js'
 import * as queues from '../client/api/queues/index.js'
+import * as session from '../client/api/session/index.js'
 import {withZeroRates} from '../client/api/statistics.js'
 import {nodeSupports} from '../client/api/versions.js'
 import {groupBy} from '../lib/collections.js'
@@ -26,7 +27,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['queues']
   static override limitation =
-    'a pid has only its node; values from the statistics lag; the command waits until a new queue has statistics'
+    'a pid has only its node; values from the statistics lag; columns such as memory wait until a new queue has statistics'
   static override access = 'the management tag and access to the virtual host'
   static override args = columnArgs
   static override flags = {
@@ -61,7 +62,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
   }
 
   protected override async awaitNewItems(fields: string[], vhost: string | undefined) {
-    if (fields.includes('consumers')) await awaitNewWorkers(this.client, vhost)
+    if (fields.includes('consumers')) await awaitConsumers(this.client, {kind: 'worker', vhost})
   }
 
   protected override async items(requiredFields: string[], vhost: string | undefined) {
@@ -91,13 +92,16 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
 
   async #listFiltered(requiredFields: string[], vhost: string | undefined) {
     const {online, offline, local} = this.flags
+    const options = {
+      countsConsumers: requiredFields.includes('consumers') && session.canMonitor(await session.whoami(this.client)),
+    }
     if (local) {
       const node = await this.node.getName()
-      const all = await queues.list(this.client, vhost, [...requiredFields, 'node', 'leader'])
+      const all = await queues.list(this.client, vhost, [...requiredFields, 'node', 'leader'], options)
       return all.filter((queue) => (queue.leader ?? queue.node) === node)
     }
-    if (online === offline) return queues.list(this.client, vhost, requiredFields, {isForDisplay: true})
-    const all = await queues.list(this.client, vhost, [...requiredFields, 'state'])
+    if (online === offline) return queues.list(this.client, vhost, requiredFields, {...options, isForDisplay: true})
+    const all = await queues.list(this.client, vhost, [...requiredFields, 'state'], options)
     return all.filter((queue) => (queue.state === 'down') === !online)
   }
 }

@@ -200,8 +200,8 @@ describe('list_queues', () => {
   })
 
   describe('a queue without statistics', () => {
-    const columns = 'name,messages,consumers'
-    const old = {name: 'old', messages: 5, consumers: 1}
+    const columns = 'name,messages,memory'
+    const old = {name: 'old', messages: 5, consumers: 1, memory: 1}
     const fresh = {name: 'fresh', messages: 2, state: 'running'}
     const list = (...options: string[]) => run('-s', ...argv, ...options, columns)
     const incomplete = {exitCode: 0, stdout: 'fresh\t2\t\nold\t5\t1\n', stderr: ''}
@@ -211,7 +211,7 @@ describe('list_queues', () => {
         [old, fresh],
         [old, fresh],
         [old, fresh],
-        [old, {...fresh, messages: 0, consumers: 0}],
+        [old, {...fresh, messages: 0, consumers: 0, memory: 0}],
       )
       expect(await list()).toEqual({exitCode: 0, stdout: 'fresh\t2\t0\nold\t5\t1\n', stderr: ''})
       expect(sources.slice(2)).toEqual(['statistics', 'totals'])
@@ -225,7 +225,7 @@ describe('list_queues', () => {
 
     it('is omitted if it is declared during the wait for another', async () => {
       const queues = [old, fresh]
-      mockQueueSources(queues, [old, fresh], [old, {...fresh, consumers: 0}])
+      mockQueueSources(queues, [old, fresh], [old, {...fresh, consumers: 0, memory: 0}])
       statisticsProbe().reply(200, () => {
         queues.push({...fresh, name: 'later'})
         return [{name: 'rabbit@one', uptime: 60_000}]
@@ -241,12 +241,12 @@ describe('list_queues', () => {
       expect(sources).toHaveLength(2)
     })
 
-    it('fails the command if statistics are disabled', async () => {
+    it.each(['consumers', 'memory'])('fails a list of %s if statistics are disabled', async (column) => {
       mockQueueSources([fresh], [fresh])
       mockDisabledStatistics()
-      expect(await list()).toMatchObject({
+      expect(await run('-s', ...argv, 'name', 'messages', column)).toMatchObject({
         exitCode: 69,
-        stderr: expect.stringContaining('the field consumers of queues'),
+        stderr: expect.stringContaining(`the field ${column} of queues`),
       })
     })
 

@@ -1,5 +1,5 @@
 import * as consumers from '../../client/api/consumers.js'
-import {awaitAllConsumers} from '../../client/api/new_consumers.js'
+import {awaitConsumers} from '../../client/api/new_consumers.js'
 import * as queues from '../../client/api/queues/index.js'
 import * as session from '../../client/api/session/index.js'
 import {QueueNotFound} from '../../client/broker_errors.js'
@@ -171,9 +171,8 @@ export function createQueueTargets(
       // Other users get each queue's own count of consumers, which lags further.
       const delayMs = session.canMonitor(await session.whoami(client)) ? collectionDelayMs : statisticsDelayMs
       const vhostNames = [...new Set(items.map(({vhost}) => vhost))]
-      return (
-        await mapConcurrently(vhostNames, (vhost) => awaitAllConsumers(client, vhost, startedAt + delayMs))
-      ).includes(true)
+      const wait = (vhost: string) => awaitConsumers(client, {kind: 'client', vhost, dueAt: startedAt + delayMs})
+      return (await mapConcurrently(vhostNames, wait)).includes(true)
     },
     async settle() {
       if (periods.size > 0) await awaitColumns(client, [...periods.values()], columns)

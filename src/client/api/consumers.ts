@@ -96,13 +96,17 @@ export async function countByQueue(client: HttpClient, vhost: string): Promise<M
 export const withListedCount = (queue: Queue, listedCount: number | undefined): Queue =>
   listedCount && !isKnownToReach(countOf(queue, 'consumers'), listedCount) ? {...queue, consumers: listedCount} : queue
 
-/** Reads `GET /api/consumers[/{vhost}]`, and returns a function that applies `withListedCount` to a queue. */
+/**
+ * Reads `GET /api/consumers[/{vhost}]`, and returns a function that applies `withListedCount` to a queue. For a user who
+ * sees all consumers, it also counts those of a queue that has no statistics yet.
+ */
 export async function fetchListedCounts(
   client: HttpClient,
   vhost: string | undefined,
 ): Promise<(queue: Queue) => Queue> {
   const counts = countBy(await listWithStreams(client, vhost, ['queue.name']), ({queue}) => toKey(queue, vhost))
-  return (queue) => withListedCount(queue, counts.get(toKey(queue, vhost)))
+  const initial = session.canMonitor(await session.whoami(client)) && {consumers: 0}
+  return (queue) => withListedCount({...initial, ...queue}, counts.get(toKey(queue, vhost)))
 }
 
 /**

@@ -3,25 +3,62 @@ import {clock} from '../../lib/clock.js'
 import {ignoreError, ToolError} from '../../lib/errors.js'
 import {isObject} from '../../lib/json.js'
 import {mapConcurrently} from '../../lib/parallel.js'
+import {poll} from '../../lib/poll.js'
+import {collectionDelayMs} from '../data_sources.js'
 import type {HttpClient} from '../http/client.js'
 import {listAllProtocols} from './connections/index.js'
-import {listTracked} from './connections/tracked.js'
+import {listTracked, listTrackedForUser} from './connections/tracked.js'
+import * as consumers from './consumers.js'
 import * as parameters from './parameters.js'
+import * as queues from './queues/index.js'
 import * as session from './session/index.js'
+import {hasStatistics} from './statistics.js'
 
 /**
- * Before a decision that relies on the absence of consumers, waits until the statistics have those that a virtual host
- * had when the command began. Does not wait if it certainly has no client.
+ * The sign of an unlisted consumer for which a caller waits:
  *
- * @param dueAt when the statistics will have them, as returned by `clock.now()`
- * @returns whether consumers may have been missing, and so must be read again
- * @throws ToolError (75) if the timeout would expire first
+ * - `client`: any client of the virtual host, for a decision that relies on the absence of consumers. `dueAt` is the
+ *   `clock.now()` time at which the statistics have all that existed when the command began.
+ * - `delivery`: unacknowledged messages, where only a consumer that takes messages from the queue `name` matters.
+ * - `worker`: a user that has just connected, for a list. It waits for half of the timeout at most, and never fails.
  */
-export async function awaitAllConsumers(client: HttpClient, vhost: string, dueAt: number): Promise<boolean> {
-  if ((await hasNoClients(client, vhost).catch(ignoreError(ToolError))) === true) return false
-  const delayMs = Math.ceil(dueAt - clock.now())
-  if (delayMs > 0) await client.pause('the statistics of new consumers', delayMs)
-  return true
+type Sign =
+  | {kind: 'client'; vhost: string; dueAt: number}
+  | {kind: 'delivery'; vhost: string; name: string}
+  | {kind: 'worker'; vhost: string | undefined}
+
+/**
+ * Waits while there is a sign that the statistics, which lag by `collectionDelayMs`, have the wrong consumers.
+ *
+ * @returns whether there may be a consumer, so that what the caller has read before is outdated. For `delivery`, whether
+ *   the queue has one.
+ * @throws ToolError (75) for `client`, if the timeout would expire first
+ */
+export async function awaitConsumers(client: HttpClient, sign: Sign): Promise<boolean> {
+  const subject = 'the statistics of consumers'
+  if (sign.kind === 'client') {
+    if ((await hasNoClients(client, sign.vhost).catch(ignoreError(ToolError))) === true) return false
+    if (sign.dueAt > clock.now()) await client.pause(subject, Math.ceil(sign.dueAt - clock.now()))
+    return true
+  }
+  const waitWhile = (hasSign: () => Promise<boolean>, timeoutMs: number) => {
+    const deadline = clock.now() + timeoutMs
+    const intervalMs = (pauseCount: number) => Math.min(50 * 2 ** pauseCount, 500, deadline - clock.now())
+    return client.waitFor(subject, () => poll(hasSign, {until: (remains) => !remains, intervalMs, timeoutMs}))
+  }
+  if (sign.kind === 'worker') {
+    if (await client.awaitStatistics()) return true
+    const hasNewWorkers = await watchNewWorkers(client, sign.vhost).catch(ignoreError(ToolError))
+    const timeoutMs = Math.min(collectionDelayMs, client.remainingMs / 2)
+    return Boolean(hasNewWorkers && (await waitWhile(hasNewWorkers, timeoutMs).catch(ignoreError(ToolError))))
+  }
+  const isHeld = async () =>
+    Number((await queues.find(client, sign.vhost, sign.name, ['messages_unacknowledged']))?.messages_unacknowledged) > 0
+  // A consumer that has stopped stays listed for as long. Without statistics, deliveries are the only evidence.
+  const isConsumed = (await hasStatistics(client))
+    ? async () => (await consumers.listOfQueue(client, sign)).length > 0
+    : isHeld
+  return (await waitWhile(async () => (await isHeld()) || isConsumed(), collectionDelayMs)) && isConsumed()
 }
 
 /** Only an administrator sees the shovels and federation upstreams of all virtual hosts, which may consume from any. */
@@ -37,3 +74,29 @@ async function hasNoClients(client: HttpClient, vhost: string): Promise<boolean>
   const sourceUris = links.flat().flatMap(({value}) => (isObject(value) ? (value['src-uri'] ?? value.uri) : ''))
   return sourceUris.every((uri) => (parseUri(String(uri))?.vhost ?? vhost) !== vhost)
 }
+
+/**
+ * Finds the users whose connections in a virtual host are all missing from the statistics. On a busy broker some
+ * connection is always new, so others do not count.
+ *
+ * @returns a test of whether one of those connections is still open while its user has no listed consumer; `undefined`
+ *   if there is no such user. That a connection reaches the statistics proves nothing: consumers have another timer.
+ */
+async function watchNewWorkers(client: HttpClient, vhost: string | undefined) {
+  const tracked = await listTracked(client, vhost)
+  if (!tracked?.length) return undefined
+  const knownUsers = new Set((await listAllProtocols(client, ['name', 'vhost', 'user'], vhost)).map(toUserKey))
+  let pending = tracked.filter((connection) => !knownUsers.has(toUserKey(connection)))
+  if (pending.length === 0) return undefined
+  return async (): Promise<boolean> => {
+    const listed = await consumers.listAll(client, vhost)
+    const consuming = new Set(listed.map(({queue, channel_details: {user}}) => toUserKey({vhost: queue.vhost, user})))
+    const users = [...new Set(pending.map(({user}) => user))]
+    const open = await mapConcurrently(users, (user) => listTrackedForUser(client, user))
+    const openNames = new Set(open.flat().map(({name}) => name))
+    pending = pending.filter((each) => openNames.has(each.name) && !consuming.has(toUserKey(each)))
+    return pending.length > 0
+  }
+}
+
+const toUserKey = ({vhost, user}: {vhost: string; user?: string | undefined}): string => JSON.stringify([vhost, user])

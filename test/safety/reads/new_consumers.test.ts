@@ -110,6 +110,16 @@ describe.concurrent('there is no wait for consumers', () => {
     expect(stdout).toContain('2 queues were purged.')
   })
 
+  it.for(['classic', 'quorum'])('in a list of a new %s queue', async (type, {expect}) => {
+    const vhost = `new-${type}`
+    await createVhost(broker, vhost)
+    await send('PUT', `/queues/${vhost}/q`, {durable: true, arguments: {'x-queue-type': type}})
+    const argv = ['list_queues', '-s', '-p', vhost, 'name', 'messages', 'consumers', '--trace-http']
+    const {stdout, stderr} = await runRmqctl(broker, argv, asRmqctl)
+    expect(stdout).toBe('q\t0\t0\n')
+    expect(stderr).not.toContain(`/api/queues/${vhost}/q?`)
+  })
+
   it('in a list, if a user with a new connection also has an older one', async (context) => {
     const run = await prepare('reconnecting')
     await connect(context, 'reconnecting')

@@ -265,8 +265,8 @@ describe('a connection that is not in the statistics', () => {
 it('polls only a new queue for its first statistics, and then lists again', async () => {
   useFakeClock()
   const queue = {name: 'q', type: 'classic'}
-  const sources = mockQueueSources([queue], [queue], [queue], [queue], [{...queue, consumers: 1}])
-  expect(await run('-s', 'list_queues', '-p', 'orders', 'consumers')).toMatchObject({stdout: '1\n'})
+  const sources = mockQueueSources([queue], [queue], [queue], [queue], [{...queue, consumers: 0, memory: 1}])
+  expect(await run('-s', 'list_queues', '-p', 'orders', 'memory')).toMatchObject({stdout: '1\n'})
   expect(sources.filter((source) => source === 'statistics')).toHaveLength(2)
 })
 

@@ -32,6 +32,8 @@ interface ListOptions extends NameFilter {
    * fetched with one request instead of two. As with rabbitmqctl, the list then omits any classic queue that has crashed.
    */
   isForDisplay?: boolean
+  /** Whether the caller counts the listed consumers, so that `consumers` need not wait for the statistics of a new queue. */
+  countsConsumers?: boolean
 }
 
 /**

@@ -40,6 +40,8 @@ export const addPolicyFields = (fields: readonly string[]) =>
 interface SourceOptions {
   /** As in `ListOptions`. */
   isForDisplay?: boolean
+  /** As in `ListOptions`. */
+  countsConsumers?: boolean
   /** The path of the listing, such as `/queues`. It is absent if the request is for a single queue. */
   listPath?: string
 }
@@ -128,7 +130,9 @@ class QueueSources {
 
   /** Selects the queues that need statistics but have none yet. Deleted queues are absent from `statistics`. */
   selectPending(current: readonly Queue[], statistics: StatisticsByKey): Queue[] {
-    const dependent = this.statisticsField ? current : current.filter(this.isIncomplete)
+    const awaited = this.#fields.filter((field) => field !== 'consumers' || !this.#options.countsConsumers)
+    const dependent =
+      selectFields('queues', awaited, 'statistics').length > 0 ? current : current.filter(this.isIncomplete)
     return mergeStatistics(dependent, statistics).filter(
       (queue) => statistics.has(keyOf(queue)) && this.#isPending(queue),
     )

@@ -1,9 +1,11 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
+import {awaitConsumers} from '../../../../src/client/api/new_consumers.js'
 import {clock} from '../../../../src/lib/clock.js'
 import {ToolError} from '../../../../src/lib/errors.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {createMessages} from '../../../helpers/fake_broker.js'
 import {FakeDirectory} from '../../../helpers/fake_directory.js'
+import {connectToMock} from '../../../helpers/mock_client.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run} from '../../../helpers/run.js'
 
@@ -176,6 +178,75 @@ describe.each([
   it('does not wait for a user that also has an older connection', async () => {
     setConnections([connect('old'), connect('new')], [connect('old')])
     expect([await list(), sleepsMs]).toEqual([withoutWorker, []])
+  })
+})
+
+describe('a queue without statistics', () => {
+  const list = async (...argv: string[]) => (await run('-s', 'list_queues', 'name', 'messages', ...argv)).stdout
+
+  beforeEach(() => {
+    const {overrides} = broker.addQueue('q', createMessages(1))
+    overrides.consumers = undefined
+    clock.setTimer(() => Object.assign(overrides, {consumers: 0, memory: 9}), 3000)
+  })
+
+  it.each([[[]], [['--local']], [['--online']], [['--all-vhosts']], [['--where', 'consumers=0']]])(
+    'is listed with its consumers at once, with %j',
+    async (argv) => {
+      expect([await list('consumers', ...argv), sleepsMs]).toEqual(['q\t1\t0\n', []])
+    },
+  )
+
+  it('has the consumers that are listed', async () => {
+    broker.setConsumer('q', 'worker')
+    expect([await list('consumers'), sleepsMs]).toEqual(['q\t1\t1\n', []])
+  })
+
+  it('is awaited for another column of the statistics', async () => {
+    expect([await list('consumers', 'memory'), sleptMs()]).toEqual(['q\t1\t0\t9\n', 3000])
+  })
+
+  it('is awaited by a user who sees only its own consumers', async () => {
+    broker.responses.set('/whoami', {name: 'guest', tags: ['management']})
+    expect([await list('consumers'), sleptMs()]).toEqual(['q\t1\t0\n', 3000])
+  })
+
+  it('is awaited by check_queue', async () => {
+    expect([(await run('check_queue', 'q', 'consumers=0')).exitCode, sleptMs()]).toEqual([0, 3000])
+  })
+})
+
+describe('a consumer that takes messages', () => {
+  const hasConsumer = () => awaitConsumers(connectToMock(), {kind: 'delivery', vhost: '/', name: 'q'})
+  const hold = () => Object.assign(broker.queues.get('q')?.overrides ?? {}, {messages_unacknowledged: 1})
+
+  it('is not awaited for an idle queue beside other clients', async () => {
+    setConnections([connect('new')])
+    expect([await hasConsumer(), sleepsMs]).toEqual([false, []])
+  })
+
+  it('is found before it is listed', async () => {
+    hold()
+    startWorker()
+    expect(await hasConsumer()).toBe(true)
+  })
+
+  it('is not one that has just stopped', async () => {
+    const {overrides} = broker.addQueue('q')
+    overrides.consumer_details = [{}]
+    clock.setTimer(() => Object.assign(overrides, {consumer_details: []}), 1000)
+    expect([await hasConsumer(), sleptMs()]).toEqual([false, 1250])
+  })
+
+  it('is not a client that has fetched a message', async () => {
+    hold()
+    expect([await hasConsumer(), sleptMs()]).toEqual([false, 5500])
+  })
+
+  it('is assumed from an unacknowledged message if statistics are disabled', async () => {
+    hold()
+    broker.disableStatistics()
+    expect(await hasConsumer()).toBe(true)
   })
 })
 
