@@ -12,13 +12,13 @@ import {ignoreError, ToolError, UsageError} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
 import {type Backlog, countBacklog} from '../operations/messages/move/backlog.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
-import {chooseMovePeek, fetchMoveDestination, type MoveDestination} from '../operations/messages/move/destination.js'
+import {fetchMoveDestination, type MoveDestination} from '../operations/messages/move/destination.js'
 import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
 import {assertSelectsHeaders, countSelected, type HeaderFilter} from '../operations/messages/move/header_filter.js'
 import {moveRequirements, sortingRequirements} from '../operations/messages/move/move.js'
 import {planPace} from '../operations/messages/move/pacer.js'
 import {findShortfall, summarizeMove} from '../operations/messages/move/result.js'
-import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source.js'
+import {fetchAvailableQueue, fetchMoveSource, type MoveSource} from '../operations/messages/move/source.js'
 import {moveToQueue} from '../operations/messages/move/to_queue.js'
 import {assertKeepsAmqp10Messages} from '../operations/state/amqp10.js'
 import type {ResourceRef} from '../operations/state/counts.js'
@@ -122,8 +122,9 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
   async #move(source: MoveSource, destinationRef: ResourceRef) {
     const {count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed, 'routing-key': routingKey} = this.flags
     const filter = this.#filter
-    const choosePeek = () => chooseMovePeek(this.client, destinationRef)
-    const backlog = await countBacklog(this.client, this.context, source, count, choosePeek)
+    // A mistyped destination should not cost the first message an attempt.
+    if (source.type === 'quorum') await fetchAvailableQueue(this.client, destinationRef)
+    const backlog = await countBacklog(this.client, this.context, source, count)
     const ready = Math.min(backlog.messages_ready, count)
     if (filter && ready > 0 && !isLossAllowed) await assertSelectsHeaders(filter, backlog)
     const selected = filter && ready > 0 ? await countSelected(filter, backlog, ready) : ready
@@ -142,7 +143,7 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
       const result = await move()
       const summary = await summarizeMove(client, {result, source, cancellation, destination})
       const isMismatch = filter !== undefined && ready > 0 && result.total === 0
-      const shortfall = summary && (await findShortfall(client, source, backlog, isMismatch))
+      const shortfall = summary && findShortfall(source, backlog, isMismatch)
       if (shortfall)
         throw new ToolError(`${summary}, ${result.moved > 0 ? 'but' : 'because'} ${shortfall.message}`, 'partial')
       return summary
@@ -156,7 +157,7 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
     const room = await destination.fetchCapacity(backlog.since)
     if (room < total)
       this.warn(`'${name}' has room for ${pluralize(room, 'more message')}, and then rejects publishes.`)
-    const exact = total === 0 || (!mayReject && !this.#filter && !backlog.isStale)
+    const exact = total === 0 || (!mayReject && !this.#filter)
     const preview = {messages: total, exact, vhost, destinations: [name]}
     await this.printer.printResult(formatMovePreview(preview, 'moved'))
     throw new DryRunEnd()

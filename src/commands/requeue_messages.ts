@@ -13,7 +13,7 @@ import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/mo
 import {assertSelectsHeaders, type HeaderFilter} from '../operations/messages/move/header_filter.js'
 import {sortingRequirements} from '../operations/messages/move/move.js'
 import {planPace} from '../operations/messages/move/pacer.js'
-import {chooseRequeuePeek, type Doubts, previewRequeue, requeueMessages} from '../operations/messages/move/requeue.js'
+import {type Doubts, previewRequeue, requeueMessages} from '../operations/messages/move/requeue.js'
 import {findShortfall, summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source.js'
 import {assertKeepsAmqp10Messages} from '../operations/state/amqp10.js'
@@ -100,8 +100,7 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
   async #requeue(source: MoveSource) {
     const {count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed, yes} = this.flags
     const filter = this.#filter
-    const choosePeek = () => chooseRequeuePeek(this.client, source, {filter, mayAsk: !yes})
-    const backlog = await countBacklog(this.client, this.context, source, count, choosePeek)
+    const backlog = await countBacklog(this.client, this.context, source, count)
     const total = Math.min(backlog.messages_ready, count)
     if (filter && total > 0 && !isLossAllowed) await assertSelectsHeaders(filter, backlog)
     if (total === 0 && !this.isDryRun) await assertNoOtherMove(this.client, source)
@@ -118,7 +117,7 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
       if (!result.wasDisrupted) await this.printer.printResult(formatRequeueResult(source, outcome, isLimited))
       if ((await summarizeMove(client, {result, source, cancellation})) === undefined) return undefined
       if (unmatched > 0) return createRemainderError(client, source, outcome)
-      return findShortfall(client, source, backlog, filter !== undefined && total > 0 && requeued.size === 0)
+      return findShortfall(source, backlog, filter !== undefined && total > 0 && requeued.size === 0)
     })
   }
 

@@ -492,7 +492,7 @@ describe('the routing key of a moved message', () => {
     ['paid', 2],
     ['a', 0],
   ])('is taken for the name of a source that a peek could harm, with a route for %s', async (key, exitCode) => {
-    fill(1, unreadable)
+    fill(1, {...unreadable, 'x-delivery-limit': 0})
     bindDeadLetters(key)
     expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode})
     expect(broker.writes).not.toContain('POST /queues/a/get')
@@ -504,7 +504,7 @@ describe('the routing key of a moved message', () => {
     const definitions: unknown[] = []
     broker.on(/^POST \/queues\/a\/get/, () => void definitions.push(...broker.policies.values()))
     await run('move_messages', 'a', 'b')
-    expect(definitions).toMatchObject([{definition: {'delivery-limit': 1_000_000}}])
+    expect(definitions).toMatchObject(Array(2).fill({definition: {'delivery-limit': 1_000_000}}))
   })
 
   it('is read from a classic queue that has requeued the messages before the shovel starts', async () => {
@@ -567,10 +567,10 @@ describe('move_messages --dry-run', () => {
       "3 messages would be moved to 'b'",
     ],
     [
-      'a stale count',
+      'a quorum queue',
       () => broker.addQueue('a', createMessages(3), quorum),
       ['--count', '2'],
-      "Up to 2 messages would be moved to 'b'",
+      "2 messages would be moved to 'b'",
     ],
   ])('prints the count and the destination, and writes nothing: %s', async (_, arrange, args, line) => {
     arrange()

@@ -83,13 +83,15 @@ describe('requeue_messages', () => {
     expect(['orders', 'mails', 'failed'].map(broker.getPayloads)).toEqual([['old'], ['from mails'], ['from orders']])
   })
 
-  it('does not peek at the dead letters in a quorum queue if they have kept their keys', async () => {
+  it('peeks only at the first dead letter in a quorum queue if they have kept their keys', async () => {
     broker.addExchange('dlx', 'fanout')
     broker.bind('dlx', 'failed')
     for (const name of ['orders', 'mails']) broker.addQueue(name, [], {'x-dead-letter-exchange': 'dlx'})
     broker.addQueue('failed', [deadLetter('orders'), deadLetter('mails')], {'x-queue-type': 'quorum'})
+    const counts: unknown[] = []
+    broker.on(/^POST \/queues\/failed\/get/, ({count}) => void counts.push(count))
     expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
-    expect(broker.writes).not.toContain('POST /queues/failed/get')
+    expect(counts).toEqual([1])
   })
 
   it('returns dead letters that the API cannot read', async () => {

@@ -3,8 +3,9 @@
 import {createHash} from 'node:crypto'
 import {omitDeliveryCounts, type ReceivedMessage} from '../../client/api/messages/index.js'
 import {getProperties} from '../../client/api/messages/losses.js'
+import {ToolError} from '../../lib/errors.js'
 import {type Json, toCanonicalJson} from '../../lib/json.js'
-import {countRequeues, type PeekPlan, selectExceeded} from './peek.js'
+import {costsAttempts, countRequeues, type PeekPlan, selectExceeded} from './peek.js'
 
 interface OrderedPeekOptions {
   plan: PeekPlan
@@ -12,25 +13,50 @@ interface OrderedPeekOptions {
   fetch: (count: number) => Promise<ReceivedMessage[]>
   /** Receives the messages that a request has pushed over the delivery limit, by their original position from 0. */
   onExceeded?: (messages: ReadonlyMap<number, ReceivedMessage>) => Promise<void>
-  /** Whether to give up the order instead of fetching a message again that is known to be at its delivery limit. */
-  sparesLastDelivery?: boolean
+  /**
+   * Returns how many messages the command is going to take from the head of a queue that has `length`. The rule spares only
+   * the others, except that without `onExceeded` none is pushed over the limit.
+   */
+  countTaken?: (length: number) => number
+  /** Whether `maxRotatedCount` applies even where fetches cost no attempts. */
+  isQuick?: boolean
 }
 
-/** A peek that leaves the queue in its order, unless clients change it meanwhile. Use an instance once. */
+/** The most redelivered messages whose order is worth their attempts. */
+const maxRotatedCount = 30
+
+/** The end of the redelivered messages shows only when the first comes again, so restoring their order fetches each twice. */
+export const fetchesPerPeek = 2
+
+/**
+ * A peek that leaves the queue in its order, unless clients change it meanwhile. Where fetches cost attempts, it does so only
+ * among `maxRotatedCount` redelivered messages, and while none passes half of its delivery limit.
+ */
 export class OrderedPeek {
-  /** Whether the rotation was stopped to keep a message within its delivery limit. */
-  isAbandoned = false
+  /** The number of messages that were ready at the first fetch. */
+  length = 0
+  /** Says, as a clause, why the order was not restored. */
+  obstacle: string | undefined
   /** The messages of the first rotation, in their original order. */
   readonly #seen: ReceivedMessage[] = []
   readonly #exceeded = new Set<ReceivedMessage>()
   /** The lowest delivery count among the `#seen` messages with each fingerprint. */
   readonly #deliveries = new Map<string, number>()
-  /** The end of the rotating part shows only when its first message comes again. These must then follow it once more. */
+  /** The messages that have yet to follow the first one, once that has come again. */
   #secondRotation: ReceivedMessage[] | undefined
   readonly #options: OrderedPeekOptions
 
-  constructor(options: OrderedPeekOptions) {
+  private constructor(options: OrderedPeekOptions) {
     this.#options = options
+  }
+
+  /** Peeks at up to `count` messages. */
+  static async run(count: number, options: OrderedPeekOptions): Promise<OrderedPeek> {
+    const peek = new OrderedPeek(options)
+    const requested = await peek.#fetch(count)
+    peek.length = requested.length + (requested.at(-1)?.message_count ?? 0)
+    await peek.#restoreOrder(requested.at(-1))
+    return peek
   }
 
   /** The messages that were seen and are still in the queue, from its head on. They may be more than were asked for. */
@@ -38,27 +64,50 @@ export class OrderedPeek {
     return this.#seen.filter((message) => !this.#exceeded.has(message))
   }
 
-  /** Peeks at up to `count` messages, and returns them. */
-  async run(count: number): Promise<ReceivedMessage[]> {
-    const {reorders, orderedCount} = this.#options.plan
-    const requested = await this.#fetch(count)
-    const length = requested.length + (requested.at(-1)?.message_count ?? 0)
-    let last = requested.at(-1)
-    while (last && reorders && (reorders === 'all' || last.redelivered)) {
-      // A request for more messages than are known to rotate could mix others in among them.
-      const knownCount = Math.min(this.#seen.length - this.#exceeded.size, length - this.#seen.length)
-      const size = Math.min(this.#secondRotation?.length ?? knownCount, orderedCount)
-      this.isAbandoned = size > 0 && this.#mustSpare()
-      if (size <= 0 || this.isAbandoned) break
-      last = (await this.#fetch(size)).at(-1)
-    }
-    return requested
+  get exceededCount(): number {
+    return this.#exceeded.size
   }
 
-  #mustSpare(): boolean {
-    const {plan, sparesLastDelivery} = this.#options
-    if (!sparesLastDelivery || !plan.risk || plan.uncounted > 0) return false
-    return this.head.some((message) => countRequeues(message) + 1 >= plan.limit)
+  /** Whether the first `count` messages were seen, so that they need no other peek. */
+  covers(count: number): boolean {
+    return this.#seen.length >= Math.min(count, this.length)
+  }
+
+  /** Returns the first `count` messages as one fetch would have. */
+  selectFirst(count: number): ReceivedMessage[] {
+    const renumber = (message: ReceivedMessage, index: number) => ({...message, message_count: this.length - index - 1})
+    return this.#options.plan.reorders ? this.#seen.slice(0, count).map(renumber) : this.#seen.slice(0, count)
+  }
+
+  async #restoreOrder(lastRequested: ReceivedMessage | undefined): Promise<void> {
+    const {plan, countTaken, isQuick} = this.#options
+    const takenCount = countTaken?.(this.length) ?? 0
+    const isBounded = plan.reorders === 'redelivered' && (isQuick || costsAttempts(plan))
+    const maxCount = isBounded ? Math.max(maxRotatedCount, takenCount) : Number.POSITIVE_INFINITY
+    let last = lastRequested
+    while (last && plan.reorders && (plan.reorders === 'all' || last.redelivered) && this.#pendingCount > 0) {
+      const room = maxCount + 1 - this.#seen.length
+      this.obstacle = room > 0 ? this.#findSpentMessage(takenCount) : `more than ${maxCount} are redelivered`
+      if (this.obstacle) return
+      const size = this.#secondRotation ? this.#pendingCount : Math.min(this.#pendingCount, room)
+      last = (await this.#fetch(Math.min(size, plan.orderedCount))).at(-1)
+    }
+  }
+
+  /** How many messages are known to rotate next. A request for more could mix others in among them. */
+  get #pendingCount(): number {
+    const seenCount = this.#seen.length
+    return this.#secondRotation?.length ?? Math.min(seenCount - this.exceededCount, this.length - seenCount)
+  }
+
+  #findSpentMessage(takenCount: number): string | undefined {
+    const {plan, onExceeded} = this.#options
+    if (!costsAttempts(plan)) return undefined
+    const takenLimit = plan.risk && !onExceeded ? plan.limit : Number.POSITIVE_INFINITY
+    const isSpent = (message: ReceivedMessage, position: number) =>
+      countRequeues(message) + fetchesPerPeek > (position < takenCount ? takenLimit : plan.limit / 2)
+    const hasSpent = this.#seen.some((message, position) => !this.#exceeded.has(message) && isSpent(message, position))
+    return hasSpent ? `one would pass half of its delivery limit of ${plan.limit}` : undefined
   }
 
   async #fetch(count: number): Promise<ReceivedMessage[]> {
@@ -93,6 +142,17 @@ export class OrderedPeek {
     return this.#deliveries.get(fingerprint) ?? Number.POSITIVE_INFINITY
   }
 }
+
+/** Returns the text of a warning that a peek at the queue `name` has met an `OrderedPeek.obstacle`. */
+export const describeDisorder = (name: string, obstacle: string): string =>
+  `redelivered messages of '${name}' may have changed places: restoring their order has stopped, because ${obstacle}.`
+
+/** Returns the error (2) for a command that needs the first messages after an `OrderedPeek.obstacle`. */
+export const createOrderRefusal = (name: string, obstacle: string, outcome: string, cure: string): ToolError =>
+  new ToolError(
+    `${outcome}, because other messages than the first of '${name}' could be taken: a check has put those behind others, and cannot restore the order, since ${obstacle}. ${cure}, or move them all to a classic queue with move_messages and go on from there.`,
+    'differs',
+  )
 
 /** From RabbitMQ 4.3, a peek raises only `x-acquired-count`. */
 function countDeliveries(message: ReceivedMessage): number {

@@ -18,6 +18,7 @@ import {
   findRetryDelay,
   listPermanentRetentions,
   raiseDeliveryLimit,
+  readPermanentSettings,
   type SourceQueue,
   suspendRetryDelay,
   toDeliveryLimitPlan,
@@ -42,7 +43,6 @@ const oldSmallPeekCount = 9
 
 /** How a peek affects the order and the delivery limit of a queue's messages. */
 export interface PeekPlan extends DeliveryLimitPlan {
-  /** The delivery limit before rmqctl raises it: the lowest if several policies may apply, `Infinity` for none. */
   limit: number
   /** How many messages at the head of the queue a peek can requeue without raising their delivery count. */
   uncounted: number
@@ -58,8 +58,6 @@ export interface PeekPlan extends DeliveryLimitPlan {
   reorders?: 'redelivered' | 'all' | undefined
   /** The largest peek whose messages are not shuffled. */
   orderedCount: number
-  /** Whether the queue has delayed retry, even if `temporaryPolicy` suspends it. */
-  hasRetryDelay?: boolean
 }
 
 /** The plan for a queue without a delivery limit that keeps its order, such as a classic queue. */
@@ -86,7 +84,6 @@ export async function planPeek(
   if (queue.type !== 'quorum') return plainPeek
   const rules = await fetchPolicyRules(client, queue.vhost)
   const retentions = listPermanentRetentions(queue, rules)
-  const limits = retentions.map((each) => each.limit('delivery-limit'))
   const retryDelay = findRetryDelay(retentions)
   const raising = toDeliveryLimitPlan(queue, rules)
   const wanted = keepsOrder
@@ -98,8 +95,7 @@ export async function planPeek(
   const plan: PeekPlan = {
     ...plainPeek,
     ...feasible,
-    hasRetryDelay: retryDelay !== undefined,
-    limit: Math.min(...new Set(limits)),
+    ...readPermanentSettings(retentions),
     uncounted: supports(rules.version, 'uncountedRequeues') ? smallPeekCount : 0,
     reorders: requeuesAtTail(feasible, queue, rules) ? 'all' : 'redelivered',
     orderedCount: supports(rules.version, 'requeueAtTail') ? smallPeekCount : oldSmallPeekCount,
@@ -109,6 +105,9 @@ export async function planPeek(
   const deadLetterQueues = await fetchDeadLetterQueues(client, queue, {mayWait: minCount > maxCount})
   return deadLetterQueues.length > 0 ? {...plan, deadLetterQueues} : {...plan, maxCount}
 }
+
+/** Whether a small peek uses up attempts that the messages could need. */
+export const costsAttempts = ({limit, uncounted}: PeekPlan): boolean => uncounted === 0 && Number.isFinite(limit)
 
 /** Returns the delayed retry that a peek at `count` messages can trigger, as any counted requeue does. */
 export const findPeekDelay = ({retryDelay, uncounted}: PeekPlan, count: number): RetryDelay | undefined =>

@@ -238,6 +238,8 @@ export async function fetchMovableCount(client: HttpClient, queue: ResourceRef):
 /** The message counts of the source and the destination before a move. */
 export interface InitialDepths {
   source: QueueDepth
+  /** The counts that a quorum source keeps reporting until its next tick, if a peek has counted it. */
+  staleSource?: QueueDepth | undefined
   /** The counts of the destination queue; `undefined` if it cannot reject messages. */
   destination?: QueueDepth | undefined
 }
@@ -255,11 +257,15 @@ export async function fetchRejectedCount(
   initial: InitialDepths,
 ): Promise<number> {
   if (!initial.destination) return 0
-  const surplus = ({messages}: QueueDepth) => messages - (initial.source.messages - size)
-  const sourceSurplus = surplus(await fetchFreshDepth(client, source, (depth) => surplus(depth) <= 0))
-  if (sourceSurplus <= 0) return 0
   const {messages: initialCount} = initial.destination
   const shortfall = ({messages}: QueueDepth) => initialCount + size - messages
+  if (shortfall(await fetchDepth(client, destination)) <= 0) return 0
+  const surplus = ({messages}: QueueDepth) => messages - (initial.source.messages - size)
+  const isStale = (depth: QueueDepth) => initial.staleSource && isSameDepth(depth, initial.staleSource)
+  const sourceSurplus = surplus(
+    await fetchFreshDepth(client, source, (depth) => !isStale(depth) && surplus(depth) <= 0),
+  )
+  if (sourceSurplus <= 0) return 0
   const destinationShortfall = shortfall(await fetchFreshDepth(client, destination, (depth) => shortfall(depth) <= 0))
   return Math.max(0, Math.min(size, sourceSurplus, destinationShortfall))
 }

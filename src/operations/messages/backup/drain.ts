@@ -3,7 +3,7 @@ import * as messages from '../../../client/api/messages/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {AlreadyReported, HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {pluralize} from '../../../lib/text.js'
-import {fingerprintMessage, OrderedPeek} from '../ordered_peek.js'
+import {createOrderRefusal, fingerprintMessage, OrderedPeek} from '../ordered_peek.js'
 import {findPeekDelay, type Peek, type PeekPlan, plainPeek} from '../peek.js'
 import {BackupFileError} from './backup_file.js'
 import {createLossError} from './exceeded_messages.js'
@@ -166,19 +166,25 @@ export class Drain {
     return {chunk: peeked}
   }
 
-  /** Returns the messages at the head, which may be more than `maxCount`, without those that exceeded the delivery limit. */
+  /**
+   * Returns the messages at the head, which may be more than `maxCount`, without those that exceeded the delivery limit.
+   *
+   * @throws ToolError (2) if a removal would now take other messages
+   */
   async #peekAtHead(maxCount: number): Promise<Received[]> {
-    const {plan} = this.#options
+    const {name, plan} = this.#options
     while (this.#wantedCount > 0) {
       const wantedCount = this.#wantedCount
-      const peek = new OrderedPeek({
+      const {head, length, obstacle} = await OrderedPeek.run(Math.min(maxCount, wantedCount, plan.maxCount), {
         // From RabbitMQ 4.3, the delivery count does not prove that a message has left.
         plan: plan.uncounted > 0 ? {...plainPeek, reorders: plan.reorders, orderedCount: plan.orderedCount} : plan,
         fetch: (count) => this.#fetchAndRequeue(count),
         onExceeded: (exceeded) => this.#handleExceeded(exceeded, wantedCount),
+        countTaken: () => wantedCount,
       })
-      const {length} = await peek.run(Math.min(maxCount, wantedCount, plan.maxCount))
-      if (length === 0 || peek.head.length > 0) return peek.head
+      const outcome = this.removed === 0 ? 'nothing was removed' : 'rmqctl has stopped'
+      if (obstacle && this.#wantedCount > 0) throw createOrderRefusal(name, obstacle, outcome, 'Use --count all')
+      if (length === 0 || head.length > 0) return head
     }
     return []
   }
@@ -272,7 +278,8 @@ export class Drain {
   #addProgressToError(error: unknown): unknown {
     if (this.removed === 0 || !(error instanceof ToolError)) return error
     const removed = pluralize(this.removed, 'message was', 'messages were')
-    return new ToolError(`${removed} removed, then: ${error.message}`, error.exit, {cause: error})
+    const exit = error.exit === 'differs' ? 'partial' : error.exit
+    return new ToolError(`${removed} removed, then: ${error.message}`, exit, {cause: error})
   }
 }
 

@@ -2,7 +2,7 @@ import * as messages from '../../../client/api/messages/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {Queue} from '../../../model/queue.js'
 import type {Context} from '../../../output/context.js'
-import {OrderedPeek} from '../ordered_peek.js'
+import {describeDisorder, OrderedPeek} from '../ordered_peek.js'
 import {awaitingRequeues, findPeekDelay, type Peek, type PeekPlan} from '../peek.js'
 import {returnExceeded} from './exceeded_messages.js'
 
@@ -36,26 +36,24 @@ export async function lookAtMessages(client: HttpClient, {io, shutdown}: Context
   const skipsRotation = findPeekDelay(plan, count) || (isLossAllowed && plan.reorders === 'all')
   const counted = new Set<messages.ReceivedMessage>()
   let lostCount = 0
-  const running = new OrderedPeek({
+  const peekOptions = {
     plan: skipsRotation ? {...plan, reorders: undefined} : plan,
-    sparesLastDelivery: true,
-    fetch: async (size) => {
+    isQuick: count === 1,
+    fetch: async (size: number) => {
       const fetched = await peek(() => messages.get(client, queue, {count: size, ackMode: 'keep', truncate}))
       for (const message of fetched.slice(plan.uncounted)) counted.add(message)
       return fetched
     },
-    onExceeded: async (exceeded) => {
+    onExceeded: async (exceeded: ReadonlyMap<number, messages.ReceivedMessage>) => {
       for (const message of exceeded.values()) counted.delete(message)
       lostCount += await returnExceeded(client, io, options, [...exceeded.values()])
     },
-  })
+  }
+  const run = () => OrderedPeek.run(count, peekOptions)
   const isSlowToRequeue = queue.type !== 'quorum' && count > quickRequeueCount
-  const request = isSlowToRequeue ? awaitingRequeues(client, queue, () => running.run(count)) : running.run(count)
+  const request = isSlowToRequeue ? awaitingRequeues(client, queue, run) : run()
   const removeHook = plan.risk && shutdown.addHook(async () => void (await request))
-  const received = await request.finally(removeHook)
-  if (running.isAbandoned)
-    client.warn(
-      `redelivered messages of '${queue.name}' may have changed places: a check would exceed the delivery limit.`,
-    )
-  return {received, counted: [...counted], lostCount}
+  const look = await request.finally(removeHook)
+  if (look.obstacle) client.warn(describeDisorder(queue.name, look.obstacle))
+  return {received: look.selectFirst(count), counted: [...counted], lostCount}
 }

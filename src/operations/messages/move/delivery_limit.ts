@@ -41,6 +41,10 @@ export interface DeliveryLimitPlan {
   risk?: Risk
   /** The queue's delayed retry, unless `temporaryPolicy` suspends it. */
   retryDelay?: RetryDelay | undefined
+  /** Whether the queue has delayed retry, even if `temporaryPolicy` suspends it. */
+  hasRetryDelay?: boolean
+  /** The delivery limit before rmqctl raises it: the lowest if several policies may apply, `Infinity` for none. */
+  limit?: number
 }
 
 /** Returns the plan for a limit that cannot be raised. `reason` completes "may drop … at its delivery limit, ". */
@@ -106,8 +110,15 @@ export const describeDeadLettering = (name: string, deadLetterQueues: readonly s
 export async function planDeliveryLimit(client: HttpClient, queue: SourceQueue): Promise<DeliveryLimitPlan> {
   if (queue.type !== 'quorum') return {}
   const rules = await fetchPolicyRules(client, queue.vhost)
-  return suspendRetryDelay(toDeliveryLimitPlan(queue, rules), queue, rules)
+  const plan = suspendRetryDelay(toDeliveryLimitPlan(queue, rules), queue, rules)
+  return {...plan, ...readPermanentSettings(listPermanentRetentions(queue, rules))}
 }
+
+/** Returns the settings of a queue with one of these `retentions` that its temporary policy may hide. */
+export const readPermanentSettings = (retentions: readonly Retention[]): {limit: number; hasRetryDelay: boolean} => ({
+  limit: Math.min(...new Set(retentions.map((each) => each.limit('delivery-limit')))),
+  hasRetryDelay: findRetryDelay(retentions) !== undefined,
+})
 
 /**
  * Returns `{}` if a quorum queue has no delivery limit, a `temporaryPolicy` that raises it, or a `risk` if no policy
@@ -188,16 +199,25 @@ export async function raiseDeliveryLimit(client: HttpClient, {temporaryPolicy}: 
       await clearTemporaryPolicy(client, {temporaryPolicy: abandoned})
 }
 
-/** Deletes the temporary policy of `source`, unless the shovel still exists and may yet requeue messages. */
+/** The last shovel of a move can get a message from the one before it, and so requeue it for the second time. */
+const requeuesPerMove = 2
+
+/**
+ * Deletes the temporary policy of `source`, unless the shovel still exists and may yet requeue messages.
+ *
+ * @param mayBeAtLimit whether the shovel may have prefetched a message that others have brought to its delivery limit
+ */
 export async function restoreDeliveryLimit(
   client: HttpClient,
   source: ResourceRef & DeliveryLimitPlan,
   shovelName: string,
+  mayBeAtLimit = true,
 ): Promise<void> {
-  const {vhost, temporaryPolicy} = source
+  const {vhost, temporaryPolicy, hasRetryDelay, limit = 0} = source
   if (!temporaryPolicy || (await shovels.isDefined(client, vhost, shovelName))) return
+  const needsPolicy = mayBeAtLimit || hasRetryDelay || limit < requeuesPerMove
   // The queue learns asynchronously that the shovel has ended, and only then requeues its messages.
-  if (await queues.exists(client, vhost, source.name)) await fetchFreshDepth(client, source)
+  if (needsPolicy && (await queues.exists(client, vhost, source.name))) await fetchFreshDepth(client, source)
   await clearTemporaryPolicy(client, source)
 }
 

@@ -1,12 +1,10 @@
 import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
-import {isAvailable} from '../../../model/queue_counts.js'
 import type {Expiry} from '../../../model/risks/arrivals.js'
-import {findArrivalRisks} from '../../../model/risks/arrivals.js'
 import {isExempt} from '../../../model/risks/exemptions.js'
 import {describeRisk, type Risk} from '../../../model/risks/risk.js'
-import {unknownVolume, type VhostState} from '../../../model/vhost_state.js'
+import type {VhostState} from '../../../model/vhost_state.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {loadVhost, type Needs} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
@@ -17,7 +15,7 @@ import {listExpiries} from './expiry.js'
 import {smallestSelection} from './header_filter.js'
 import {assertSurvivesNodeFailure} from './node_failures.js'
 import type {MoveRequest} from './request.js'
-import {type CountingPeek, refuseUnread} from './sample.js'
+import {refuseUnread} from './sample.js'
 import {fetchAvailableQueue} from './source.js'
 
 /** The checks of the destination queues, which a move repeats as it goes on. */
@@ -78,24 +76,6 @@ export async function fetchMoveDestination(
       return currentRisk && describeRisk(currentRisk)
     },
   }
-}
-
-/** Chooses the peek that counts the source of a move to one queue. @throws ToolError as `fetchAvailableQueue` does */
-export async function chooseMovePeek(
-  client: HttpClient,
-  {vhost, name}: ResourceRef,
-): Promise<CountingPeek | undefined> {
-  if (keepsAnyVolume(await loadVhost(client, vhost, {queues: [name]}), name)) return 'head'
-  // A mistyped name should not have to wait for the tick.
-  await fetchAvailableQueue(client, {vhost, name})
-  return undefined
-}
-
-/** Whether a queue is available, and would accept and keep any number of messages. */
-function keepsAnyVolume(state: VhostState, name: string): boolean {
-  const queue = state.findQueue(name)
-  if (!queue || !isAvailable(queue) || mayReject(state, name)) return false
-  return findArrivalRisks(state, name, unknownVolume).every((risk) => isExempt('move', risk))
 }
 
 const mayReject = (state: VhostState, name: string): boolean =>

@@ -81,9 +81,10 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
   const {source, queue, backlog} = options
   const move = new Move(client, io, options, {
     source: await fetchSourceDepth(client, source, backlog),
+    staleSource: backlog.reported,
     destination: queue?.mayReject ? await fetchDepth(client, queue) : undefined,
   })
-  const raisedLimit = {close: () => restoreDeliveryLimit(client, source, move.shovelName)}
+  const raisedLimit = {close: () => restoreDeliveryLimit(client, source, move.shovelName, move.mayRequeueAtLimit)}
   const run = () => withRouteCleanup(raisedLimit, () => move.run())
   await io.withProgress({kind: 'work', describe: () => move.describeProgress()}, run).catch((error) => {
     throw explainFailure(error, move.result)
@@ -115,6 +116,8 @@ interface ChunkResult {
 class Move {
   readonly result: MoveResult
   readonly shovelName: string
+  /** Whether the last shovel may have prefetched a message with an unknown number of attempts left. */
+  mayRequeueAtLimit = true
   readonly #guard: Guard
   #progressCount = 0
   /** The number of further messages that the destination is known to accept. */
@@ -151,17 +154,20 @@ class Move {
     if (!result.wasDisrupted) Object.assign(result, await route.flush(signal))
     if (result.wasDisrupted || result.isStarved) return
     await this.#countRejected()
+    const isKnown =
+      backlog.messages_unacknowledged === 0 && backlog.sampler.minPrefetchCount > 0 && result.rejected === 0
+    this.mayRequeueAtLimit = result.moved < backlog.messages && !isKnown
     if (queue && source.type === 'classic')
       await warnOfSurplus(this.client, this.io, source, this.initial.source.messages - result.moved)
   }
 
   /**
    * Whether a concurrent move out of the source may have used up the capacity of the destination. The lagging count of
-   * a quorum queue can hide such a move, unless moves raise its delivery limit.
+   * a quorum queue can hide such a move.
    */
   get #mayHaveBeenOvertaken(): boolean {
     const {source, backlog} = this.options
-    return this.initial.source.messages !== backlog.messages || (source.type === 'quorum' && !source.temporaryPolicy)
+    return this.initial.source.messages !== backlog.messages || source.type === 'quorum'
   }
 
   async #checkDestination(): Promise<void> {
@@ -194,13 +200,14 @@ class Move {
     return moved >= total || isStarved || isBlocked
   }
 
-  /** One shovel moves all messages if each further one could drop, delay or duplicate some, or if the route paces them. */
+  /** One shovel moves all messages if each further one could drop, delay, skip or duplicate some, or if the route paces them. */
   async #planLargestChunk(): Promise<Chunk> {
-    const {source, route, pacer} = this.options
+    const {source, route, pacer, backlog} = this.options
     const {total} = this.result
     const isCancellable = total > defaultChunkSize && (await mayMissAcknowledgements(this.client, source))
     // Each shovel requeues the messages that it has prefetched beyond its chunk.
-    const isSingle = source.risk || source.retryDelay || isCancellable || pacer?.isStaged
+    const isReordered = Number(backlog.sampler.redeliveredCount) > total
+    const isSingle = source.risk || source.retryDelay || isReordered || isCancellable || pacer?.isStaged
     return {size: isSingle ? total : toChunkSize(route), isCancellable}
   }
 

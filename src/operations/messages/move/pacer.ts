@@ -43,14 +43,21 @@ export class Pacer {
   /**
    * Prepares to keep the order of the redelivered messages in a quorum source, unless they are too many or have too few
    * attempts left. Call it after the checks that may take a sample, and before the move opens its route.
+   *
+   * @throws ToolError (2) if the move could then take other messages than the first
    */
   async inspect(sampler: Sampler): Promise<void> {
     if (this.isStaged) return
-    await sampler.findRedelivered()
-    const {minPrefetchCount: count, spareDeliveries, source} = sampler
-    const chunkCount = Math.min(maxExtraDeliveries, Math.ceil(count / this.rate))
-    if (count > maxSampleSize(source) || spareDeliveries < chunkCount) return
-    Object.assign(this.#redelivered, {initial: count, current: count})
+    await sampler.countReady()
+    const {redeliveredCount: count = 0, spareDeliveries, source, wanted} = sampler
+    const chunkCount = Math.min(maxExtraDeliveries, Math.ceil(Math.min(count, wanted) / this.rate))
+    if (count <= maxSampleSize(source) && spareDeliveries > chunkCount)
+      Object.assign(this.#redelivered, {initial: count, current: count})
+    else if (count > wanted)
+      throw new ToolError(
+        `nothing was moved: with --rate, the small shovels would skip some of the ${count} redelivered messages at the head of '${source.name}'. Leave out --count or --rate.`,
+        'differs',
+      )
   }
 
   /** Waits until the next chunk is due, and plans it. @throws ToolError (3) as `TemporaryRoute.assertOpen` does */

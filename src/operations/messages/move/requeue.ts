@@ -22,7 +22,7 @@ import {chooseKey, type KeyChoice} from './original_keys.js'
 import {Origins} from './origins.js'
 import {RequeueRoute} from './requeue_route.js'
 import type {MoveResult} from './route.js'
-import type {CountingPeek, Sample} from './sample.js'
+import type {Sample} from './sample.js'
 import type {MoveSource} from './source.js'
 
 /** The origins to which messages return only if the user confirms them, by the reason. */
@@ -77,16 +77,6 @@ interface SampleNeeds {
   filter: HeaderFilter | undefined
   /** Whether doubtful origins must be confirmed. */
   mayAsk: boolean
-}
-
-/** Chooses the peek that counts the source of a requeue. */
-export async function chooseRequeuePeek(
-  client: HttpClient,
-  source: MoveSource,
-  needs: SampleNeeds,
-): Promise<CountingPeek | undefined> {
-  const state = await loadVhost(client, source.vhost, {queues: 'all', exchanges: 'all'})
-  return needsSample(state, new Origins(state, source.name), source, needs) ? 'sample' : undefined
 }
 
 /**

@@ -3,7 +3,7 @@ import {ToolError} from '../../../lib/errors.js'
 import {pluralize, selectPlural} from '../../../lib/text.js'
 import {describeMessages} from '../../../model/queue_counts.js'
 import {fetchCountIfKnown, type ResourceRef} from '../../state/counts.js'
-import {type Backlog, findDelayedRemainder} from './backlog.js'
+import {type Backlog, describeMissed} from './backlog.js'
 import type {Cancellation} from './cancellation.js'
 import type {MoveResult} from './route.js'
 
@@ -50,14 +50,9 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
  *
  * @param isMismatch whether the source had messages, and --header has selected none
  */
-export async function findShortfall(
-  client: HttpClient,
-  source: ResourceRef,
-  backlog: Backlog,
-  isMismatch: boolean,
-): Promise<ToolError | undefined> {
-  const delayed = await findDelayedRemainder(client, source, backlog)
-  if (delayed) return new ToolError(delayed, 'partial')
+export function findShortfall(source: ResourceRef, backlog: Backlog, isMismatch: boolean): ToolError | undefined {
+  const missed = describeMissed(backlog)
+  if (missed) return new ToolError(missed, 'partial')
   const mismatch = `no message in '${source.name}' matches --header. Names and values must match exactly.`
   return isMismatch ? new ToolError(mismatch, 'partial') : undefined
 }

@@ -2,11 +2,12 @@ import * as messages from '../../../client/api/messages/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {DryRunEnd} from '../../../client/http/guards.js'
 import {HttpError, TooLarge, ToolError} from '../../../lib/errors.js'
-import {maxOf} from '../../../lib/numbers.js'
+import {pluralize} from '../../../lib/text.js'
 import type {Context} from '../../../output/context.js'
-import {OrderedPeek} from '../ordered_peek.js'
-import {awaitingRequeues, countRequeues, type Peek, planPeek, withPeeks} from '../peek.js'
+import {createOrderRefusal, describeDisorder, fetchesPerPeek, OrderedPeek} from '../ordered_peek.js'
+import {awaitingRequeues, costsAttempts, countRequeues, type Peek, type PeekPlan, planPeek, withPeeks} from '../peek.js'
 import {readAlone} from './claim.js'
+import {raisedLimit} from './delivery_limit.js'
 import {dataLossError} from './errors.js'
 import type {MoveSource} from './source.js'
 
@@ -21,14 +22,6 @@ export interface Sample {
 }
 
 /**
- * The peek that counts a quorum queue ahead of its tick. Each peek counts as a delivery, so there are only two cases:
- * - `sample`: the checks of a requeue take the sample anyway.
- * - `head`: the first message alone, if the destination accepts and keeps any number. A move that it might refuse leaves
- *   the source untouched, and rejected messages show only in the counts that the source reports.
- */
-export type CountingPeek = 'sample' | 'head'
-
-/**
  * Returns the most messages that a sample has. The time that a classic queue takes to requeue them grows with the square
  * of their number, and a quorum queue shuffles more than 32 (seen on 4.2.5).
  */
@@ -37,23 +30,21 @@ export const maxSampleSize = ({type}: Pick<MoveSource, 'type'>): number => (type
 /** `OrderedPeek` tells messages apart by their content, so it gets the start of each payload. */
 export const distinctiveBytes = 1024
 
-/** The rotation of an `OrderedPeek` counts as up to two deliveries, and the shovel that follows as one. */
-const deliveriesPerMove = 3
-
 /**
- * Takes the sample of a move: `POST /api/queues/{vhost}/{name}/get`. It claims the source for that: beside the peek or the
- * shovel of another move, it would miss the first messages, and both would change the order.
+ * Reads the source of a move: `POST /api/queues/{vhost}/{name}/get`. It claims the source for that: beside the peek or the
+ * shovel of another move, it would miss the first messages, and both would change the order. Call its methods before the
+ * move opens its route.
  */
 export class Sampler {
-  /**
-   * How many messages the first shovel must prefetch to keep the order of a quorum queue, which puts those that it gets
-   * back behind the other redelivered ones. It is 0 without a peek, or if one of them would have no attempt left.
-   */
-  minPrefetchCount = 0
-  /** How many more deliveries than those of a move without --rate each of these messages has left. */
+  /** The number of redelivered messages at the head of a quorum queue, if a peek has seen them all. */
+  redeliveredCount: number | undefined
+  /** How many more shovels may prefetch each of these. One that stays in the source keeps half of its attempts. */
   spareDeliveries = 0
-  #peeking: Promise<Omit<Sample, 'isComplete'>> | undefined
-  #peekingAtHead: Promise<Omit<Sample, 'isComplete'>> | undefined
+  /** How many messages a peek has sent to a dead-letter queue, at a delivery limit that cannot be raised. */
+  exceededCount = 0
+  #isDryRun = false
+  #sampling: Promise<messages.ReceivedMessage[] | undefined> | undefined
+  #peek: OrderedPeek | undefined
 
   /** @param wanted the number of messages to move; `Infinity` for all */
   constructor(
@@ -64,68 +55,90 @@ export class Sampler {
   ) {}
 
   /**
-   * Returns the sample for a move of `total` messages. Only the first call peeks, because each peek at a quorum queue
-   * counts as a delivery. Call it before the move opens its route.
-   *
-   * @throws CompetingMoveError
+   * How many messages the first shovel must prefetch to keep the order of a quorum queue, which puts those that it gets back
+   * behind the other redelivered ones.
    */
+  get minPrefetchCount(): number {
+    return this.spareDeliveries > 0 ? (this.redeliveredCount ?? 0) : 0
+  }
+
+  /** Returns the sample for a move of `total` messages. Only the first call peeks. @throws as `countReady` does */
   async fetch(total: number): Promise<Sample> {
-    this.#peeking ??= this.#peek(this.source.type === 'quorum' ? this.wanted : total)
-    const {messages: peeked, isDryRun} = await this.#peeking
-    return {messages: peeked.slice(0, total), isComplete: peeked.length >= total, isDryRun}
+    const size = Math.min(total, maxSampleSize(this.source))
+    const readQuorum = async () => (await this.#peekAtQuorumQueue(size))?.head.slice(0, size)
+    this.#sampling ??= this.source.type === 'quorum' ? readQuorum() : this.#peekAtClassicQueue(size)
+    const peeked = (await this.#sampling) ?? []
+    return {messages: peeked.slice(0, total), isComplete: peeked.length >= total, isDryRun: this.#isDryRun}
   }
 
-  /** Sets `minPrefetchCount` by the smallest possible peek, unless there is a sample. Do not call `fetch` afterwards. */
-  async findRedelivered(): Promise<void> {
-    if (this.source.type === 'quorum') await (this.#peeking ?? this.#peekingAtHead ?? this.#peek(1))
+  /**
+   * Counts the ready messages of a quorum queue by a peek at its head; `undefined` if that is not possible.
+   *
+   * @throws CompetingMoveError, or ToolError (2) if the move could no longer take the first messages
+   */
+  async countReady(): Promise<number | undefined> {
+    // A second peek, for the sample, could push the first message over a limit that cannot be raised.
+    const peek = await this.#peekAtQuorumQueue(this.source.risk ? this.wanted : 1)
+    return peek && peek.length - peek.exceededCount
   }
 
-  /** Counts the ready messages of a quorum queue; `undefined` if there is none, or if the peek is not possible. */
-  async countReady(peek: CountingPeek): Promise<number | undefined> {
-    if (peek === 'head') this.#peekingAtHead = this.#peek(1)
-    const [first] = (await (this.#peekingAtHead ?? this.fetch(1))).messages
-    return first && first.message_count + 1
-  }
-
-  async #peek(size: number): Promise<Omit<Sample, 'isComplete'>> {
+  async #read<T>(read: (client: HttpClient) => Promise<T>): Promise<T | undefined> {
     try {
-      const peeked = await (this.source.type === 'quorum'
-        ? this.#peekAtQuorumQueue(size)
-        : this.#peekAtClassicQueue(size))
-      return {messages: peeked, isDryRun: false}
+      return await readAlone(this.client, this.context, this.source, read)
     } catch (error) {
+      this.#isDryRun = error instanceof DryRunEnd
       const isRefused = error instanceof ToolError && HttpError.is(error.cause, 400)
       const isUnreadable = error instanceof messages.UnreadableMessages || error instanceof TooLarge
-      if (isRefused || isUnreadable || error instanceof DryRunEnd)
-        return {messages: [], isDryRun: error instanceof DryRunEnd}
+      if (isRefused || isUnreadable || this.#isDryRun) return undefined
       throw error
     }
   }
 
-  #peekAtClassicQueue(total: number): Promise<messages.ReceivedMessage[]> {
+  #peekAtClassicQueue(count: number): Promise<messages.ReceivedMessage[] | undefined> {
     const {source} = this
-    const count = Math.min(total, maxSampleSize(source))
-    return readAlone(this.client, this.context, source, (client) =>
+    return this.#read((client) =>
       awaitingRequeues(client, source, () => messages.get(client, source, {count, ackMode: 'keep', truncate: 0})),
     )
   }
 
-  async #peekAtQuorumQueue(size: number): Promise<messages.ReceivedMessage[]> {
-    const {context, source} = this
-    if (source.risk || source.retryDelay) return []
+  async #peekAtQuorumQueue(size: number): Promise<OrderedPeek | undefined> {
+    const {context, source, wanted} = this
+    const count = Math.min(size, maxSampleSize(source))
+    if (this.#peek?.covers(count)) return this.#peek
+    if (source.type !== 'quorum' || source.retryDelay || (source.risk && !source.deadLetterQueues)) return undefined
     const plan = await planPeek(this.client, source, 0, true)
-    if (plan.reorders === 'all') return []
-    const peekInOrder = async (client: HttpClient, run: Peek) => {
+    if (plan.reorders === 'all' || (plan.risk && plan.limit === 0)) return undefined
+    // A move of all messages needs no order, and so gets no more attempts than a look.
+    const countTaken = (length: number) => (wanted < length ? wanted : 0)
+    const peekInOrder = (client: HttpClient, run: Peek) => {
       const fetch = (count: number) =>
         run(() => messages.get(client, source, {count, ackMode: 'keep', truncate: distinctiveBytes}))
-      const peek = new OrderedPeek({plan, fetch})
-      const peeked = await peek.run(Math.min(size, plan.orderedCount))
-      this.spareDeliveries = plan.limit - maxOf(peek.head.map(countRequeues)) - deliveriesPerMove
-      this.minPrefetchCount = this.spareDeliveries > 0 ? peek.head.length : 0
-      return peeked
+      return OrderedPeek.run(Math.min(count, plan.orderedCount), {plan, fetch, countTaken})
     }
-    return readAlone(this.client, context, source, (client) =>
-      withPeeks(client, context, plan, (run) => peekInOrder(client, run)),
+    const peek = await this.#read((client) => withPeeks(client, context, plan, (run) => peekInOrder(client, run)))
+    if (peek) this.#record(peek, plan)
+    return peek
+  }
+
+  #record(peek: OrderedPeek, plan: PeekPlan): void {
+    const {client, source, wanted} = this
+    const {head, obstacle, exceededCount} = peek
+    this.#peek = peek
+    this.exceededCount += exceededCount
+    if (exceededCount > 0)
+      client.warn(
+        `a check has pushed ${pluralize(exceededCount, 'message')} over the delivery limit of '${source.name}'.`,
+      )
+    if (obstacle && wanted < peek.length)
+      throw createOrderRefusal(source.name, obstacle, 'nothing was moved', 'Leave out --count')
+    if (obstacle) client.warn(describeDisorder(source.name, obstacle))
+    const spent = costsAttempts(plan) ? fetchesPerPeek : 0
+    const countSpare = (message: messages.ReceivedMessage, position: number) =>
+      Math.floor(position < wanted ? plan.limit : plan.limit / 2) - countRequeues(message) - spent
+    this.redeliveredCount = obstacle ? undefined : head.length
+    this.spareDeliveries = head.reduce(
+      (min, message, position) => Math.min(min, countSpare(message, position)),
+      raisedLimit,
     )
   }
 }

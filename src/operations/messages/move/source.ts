@@ -21,7 +21,10 @@ import {dataLossError} from './errors.js'
 
 const fields = ['name', 'type', 'auto_delete', 'arguments']
 
-export type MoveSource = SourceQueue & DeliveryLimitPlan
+export interface MoveSource extends SourceQueue, DeliveryLimitPlan {
+  /** Set if a `risk` was accepted because these queues keep the messages that exceed the delivery limit. */
+  deadLetterQueues?: readonly string[]
+}
 
 /** @throws ToolError (65) if the queue does not exist, (69) if it is unavailable */
 export async function fetchAvailableQueue(client: HttpClient, {vhost, name}: ResourceRef): Promise<Queue> {
@@ -52,14 +55,14 @@ export async function fetchMoveSource(
       `'${queueRef.name}' is an auto-delete queue: it would be deleted after the move, with any remaining messages.`,
       'unavailable',
     )
-  const plan = await planDeliveryLimit(client, {...queue, ...queueRef})
-  if (plan.risk && !isLossAllowed) {
-    const targets = await fetchDeadLetterQueues(client, {...queue, ...queueRef}, {mayWait: true})
-    if (targets.length === 0)
-      throw dataLossError(`${describeRisk(plan.risk)}, and no dead-letter queue is certain to keep them`)
-    client.warn(`${describeDeadLettering(queueRef.name, targets)}.`)
-  }
-  return {...queueRef, type, arguments: queue.arguments, ...plan}
+  const source = {...queueRef, type, arguments: queue.arguments}
+  const plan = await planDeliveryLimit(client, source)
+  if (!plan.risk || isLossAllowed) return {...source, ...plan}
+  const deadLetterQueues = await fetchDeadLetterQueues(client, source, {mayWait: true})
+  if (deadLetterQueues.length === 0)
+    throw dataLossError(`${describeRisk(plan.risk)}, and no dead-letter queue is certain to keep them`)
+  client.warn(`${describeDeadLettering(source.name, deadLetterQueues)}.`)
+  return {...source, ...plan, deadLetterQueues}
 }
 
 /**

@@ -27,45 +27,50 @@ beforeEach(() => {
 
 const move = (...options: string[]) => run('-q', 'move_messages', 'a', 'b', ...options)
 
-it('a requeue that needs the sample counts by it, and waits for no tick before its shovel', async () => {
+it('a requeue that needs the sample waits for no tick', async () => {
   broker.addQueue('b', [], {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'a'})
   const queue = broker.addQueue('a', createMessages(3, {'x-last-death-queue': 'b'}), quorum)
   queue.overrides = {messages: 0, messages_ready: 0}
   expect((await run('requeue_messages', 'a', '--yes')).stdout).toContain("3 messages requeued to 'b'")
-  expect(listWaits()).toEqual(['after'])
-  expect(broker.writes.filter((request) => request === 'POST /queues/a/get')).toHaveLength(1)
+  expect(listWaits()).toEqual([])
+})
+
+it.each([0, 200])('a requeue of an empty quorum queue whose last count is %i does not wait', async (count) => {
+  broker.addQueue('a', [], quorum).overrides = {messages: count, messages_ready: count}
+  expect(await run('requeue_messages', 'a')).toMatchObject({exitCode: 0, stderr: ''})
+  expect([listWaits(), broker.startedShovels, broker.leftovers]).toEqual([[], [], []])
 })
 
 describe('a move out of a quorum queue', () => {
-  it.each(['1', '2'])('waits only for the requeues if the last count covers --count %s', async (count) => {
+  it.each(['1', '2', '3'])('waits for no tick with --count %s', async (count) => {
     await move('--count', count)
-    expect([listWaits(), broker.leftovers]).toEqual([['after'], []])
+    expect([listWaits(), broker.leftovers]).toEqual([[], []])
   })
 
-  it('waits only for the requeues if the queue has a single message', async () => {
-    broker.addQueue('a', createMessages(1), quorum)
-    expect((await move()).stdout).toBe('1 message moved\n')
-    expect([listWaits(), broker.leftovers]).toEqual([['after'], []])
+  it('moves the 3 messages that have followed a purge, although the last count covers --count', async () => {
+    broker.addQueue('a', createMessages(3), quorum).overrides = {messages: 100, messages_ready: 100}
+    expect([(await move('--count', '50')).stdout, listWaits()]).toEqual(['3 messages moved\n', []])
+  })
+
+  it.each([
+    [1, ['after']],
+    [2, []],
+  ])('keeps a delivery limit of %i raised for the requeues of its shovel: %j', async (limit, waits) => {
+    const policy = {vhost: '/', name: 'limit', pattern: '^a$', 'apply-to': 'queues', priority: 0}
+    broker.policies.set('limit', {...policy, definition: {'delivery-limit': limit}})
+    await move()
+    expect(listWaits()).toEqual(waits)
   })
 
   it.each([0, 2, 3, 5])('moves all 3 messages before the tick if the last count is %i', async (count) => {
     broker.addQueue('a', createMessages(3), quorum).overrides = {messages: count, messages_ready: count}
     expect((await move()).stdout).toBe('3 messages moved\n')
-    expect([listWaits(), broker.getPayloads('b'), broker.leftovers]).toEqual([['after'], ['m1', 'm2', 'm3'], []])
+    expect([listWaits(), broker.getPayloads('b'), broker.leftovers]).toEqual([[], ['m1', 'm2', 'm3'], []])
   })
 
-  it.each([
-    ['is missing', 'c', 65],
-    ['is too short', 'b', 2],
-  ])('does not touch the source if the destination %s', async (_, destination, exitCode) => {
-    broker.addQueue('b', [], {...quorum, 'x-max-length': 1})
-    expect(await run('move_messages', 'a', destination)).toMatchObject({exitCode})
-    expect(broker.writes).toEqual([])
-  })
-
-  it('reports a missing destination without waiting for the tick', async () => {
+  it('reports a missing destination at once, and does not touch the source', async () => {
     expect(await run('move_messages', 'a', 'c')).toMatchObject({exitCode: 65})
-    expect(listWaits()).toEqual([])
+    expect([listWaits(), broker.writes]).toEqual([[], []])
   })
 
   it.each([
@@ -79,18 +84,18 @@ describe('a move out of a quorum queue', () => {
     expect(broker.writes.includes('POST /queues/a/get')).toBe(isPeeked)
   })
 
-  it('waits for the tick if some messages are unacknowledged', async () => {
+  it('waits for the requeues of its shovel if consumers hold messages, whose attempts are unknown', async () => {
     broker.addQueue('a', createMessages(2), quorum).overrides = {messages: 3, messages_unacknowledged: 1}
     await move()
-    expect(listWaits()[0]).toBe('before')
+    expect(listWaits()).toEqual(['after'])
   })
 
   it.each([{'x-max-length': 100}, {'x-max-length': 100, 'x-overflow': 'reject-publish'}])(
-    'counts a destination with %j in the same tick as the source',
+    'counts a destination with %j again under its claim, because another move may have filled it',
     async (args) => {
       broker.addQueue('b', [], {...quorum, ...args})
       expect((await move()).stdout).toBe('2 messages moved\n')
-      expect(listWaits()).toEqual(['before', 'after'])
+      expect(listWaits()).toEqual(['before', 'before'])
     },
   )
 

@@ -98,7 +98,7 @@ describe.each(['classic', 'quorum'])('the sample of a %s queue', (type) => {
     const claims: string[] = []
     broker.on(peek, () => void claims.push(...listClaims()))
     expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 0})
-    expect(claims).toEqual([expect.not.stringMatching(other)])
+    expect([claims.length > 0, claims.includes(other)]).toEqual([true, false])
     expect(broker.leftovers).toEqual([])
   })
 

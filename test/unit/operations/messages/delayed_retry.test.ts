@@ -313,13 +313,11 @@ describe('messages that a publisher has delayed', () => {
     expect(clock.now() - start > 4000).toBe(waits)
   })
 
-  it.each([
-    ['', 3],
-    [' --count=2', 0],
-  ])('a move%s that starts before they are reported exits with %i', async (option, exitCode) => {
+  it('a move takes the ready messages without waiting for them to be reported', async () => {
     addRecentlyDelayed()
-    const stderr = exitCode ? expect.stringContaining('2 messages moved, but 3 messages are delayed') : ''
-    expect(await rmqctl(`move_messages jobs other${option}`)).toMatchObject({exitCode, stderr})
+    const start = clock.now()
+    expect(await rmqctl('move_messages jobs other')).toMatchObject({exitCode: 0, stdout: '2 messages moved\n'})
+    expect(clock.now() - start).toBeLessThan(2000)
   })
 
   it.each([

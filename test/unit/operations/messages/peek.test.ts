@@ -146,8 +146,7 @@ describe('a peek without the policymaker tag', () => {
 describe.each([
   {requeues: [1]},
   {requeues: [1, 1, 1, 1, 1]},
-  {requeues: Array(70).fill(1)},
-  {requeues: Array(100).fill(1)},
+  {requeues: Array(30).fill(8)},
   {version: '3.13.7'},
   {version: '3.13.7', usesTail: false},
   {version: '3.13.7', tag: 'policymaker'},
@@ -256,9 +255,9 @@ describe('a backup that stops at a message which cannot be restored', () => {
 describe('a move that peeks at a quorum queue', () => {
   it.each([
     ['no redelivered messages', [], 2],
-    ['9 redelivered messages', Array(9).fill(16), 9],
-    ['40 redelivered messages', Array(40).fill(1), 30],
-    ['redelivered messages with few attempts left', [...Array(8).fill(1), 17], 2],
+    ['9 redelivered messages', Array(9).fill(7), 9],
+    ['30 redelivered messages', Array(30).fill(1), 30],
+    ['redelivered messages with no attempt to spare', [...Array(8).fill(1), 8], 2],
   ])('chooses its prefetch count for %s', async (_, requeues, prefetchCount) => {
     addQuorumQueue(50, {requeues, tag: 'administrator'})
     broker.addQueue('work', [], {'x-dead-letter-exchange': ''})

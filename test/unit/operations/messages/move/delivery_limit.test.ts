@@ -63,7 +63,7 @@ describe.each([
 describe('a delivery limit', () => {
   it('cannot be raised if two policies may apply', async () => {
     for (const name of ['one', 'two']) addPolicy(name, {'dead-letter-exchange': name})
-    expect(await plan()).toEqual({risk: expect.anything()})
+    expect(await plan()).toEqual({risk: expect.anything(), limit: 20, hasRetryDelay: false})
   })
 
   it('is raised although the policy of another move, which may end, has raised it', async () => {

@@ -100,16 +100,25 @@ describe('Pacer', () => {
     expect(sizes).toEqual([10, 20, 30, 10])
   })
 
+  const createSampler = (fields: Partial<Sampler>) =>
+    ({countReady: async () => 100, source: {name: 'a', type: 'quorum'}, wanted: 100, ...fields}) as Sampler
+
+  it('refuses to take only some redelivered messages whose order it cannot keep', async () => {
+    const inspect = (wanted: number) =>
+      createPacer(1).inspect(createSampler({redeliveredCount: 30, spareDeliveries: 1, wanted}))
+    await expect(inspect(29)).rejects.toThrow('Leave out --count or --rate')
+    await expect(inspect(30)).resolves.toBeUndefined()
+  })
+
   it.each([
     [30, 16, '5/25 5/20 5/15 5/10 5/5 5/5 1/4 1/3'],
     [6, 16, '1/5 1/4 1/3 1/2 1/1 1/1 1/1 1/1'],
-    [3, 3, '1/2 1/1 1/1 1/1 1/1 1/1 1/1 1/1'],
-    [30, 5, '1/1 1/1 1/1 1/1 1/1 1/1 1/1 1/1'],
+    [3, 4, '1/2 1/1 1/1 1/1 1/1 1/1 1/1 1/1'],
+    [30, 6, '1/1 1/1 1/1 1/1 1/1 1/1 1/1 1/1'],
     [31, 16, '1/1 1/1 1/1 1/1 1/1 1/1 1/1 1/1'],
-  ])('plans for %i redelivered messages with %i spare deliveries', async (minPrefetchCount, spareDeliveries, plan) => {
+  ])('plans for %i redelivered messages with %i spare deliveries', async (redeliveredCount, spareDeliveries, plan) => {
     const pacer = createPacer(1)
-    const sampler = {findRedelivered: async () => {}, source: {type: 'quorum'}, minPrefetchCount, spareDeliveries}
-    await pacer.inspect(sampler as Sampler)
+    await pacer.inspect(createSampler({redeliveredCount, spareDeliveries}))
     const chunks = []
     while (chunks.length < 8) chunks.push(await pacer.next(route, 1000))
     expect(chunks.map((chunk) => `${chunk.size}/${chunk.minPrefetchCount}`).join(' ')).toBe(plan)
