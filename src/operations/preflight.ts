@@ -12,6 +12,7 @@ import type {HttpClient} from '../client/http/client.js'
 import {tokenAdvice} from '../client/http/login.js'
 import {toNeed} from '../client/http/needs.js'
 import {type ExitName, ignoreStatus, NothingChanged, statisticsDisabledReason, ToolError} from '../lib/errors.js'
+import {toCanonicalJson} from '../lib/json.js'
 import {endSentence, pluralize} from '../lib/text.js'
 import {compileBytePatterns} from '../model/byte_pattern.js'
 import {describeMissing, type FeatureName, seriesOf} from '../model/capabilities.js'
@@ -53,8 +54,10 @@ export interface Requirements {
   needsOneVersion?: boolean
   /** Whether the operation publishes messages, which a resource alarm would block. */
   publishes?: boolean
-  /** How many queues the operation adds at most, by virtual host. */
+  /** How many queues the operation adds, by virtual host. */
   additionalQueues?: ReadonlyMap<string, number>
+  /** How many more it may turn out to need. They cause no refusal, but the advice of one leaves room for them. */
+  possibleQueueCount?: number | undefined
   /** The limits that the operation sets before it adds queues, against which `additionalQueues` is checked. */
   raisedLimits?: ReadonlyMap<string, limits.Limits>
   /** The users whose connections the operation closes and blocks. */
@@ -220,7 +223,7 @@ const checkAlarms: Check = async (client, {purpose, publishes}) => {
 }
 
 /** @see https://www.rabbitmq.com/docs/vhosts#limits */
-const checkQueueLimits: Check = async (client, {purpose, additionalQueues, raisedLimits}) => {
+const checkQueueLimits: Check = async (client, {purpose, additionalQueues, possibleQueueCount = 0, raisedLimits}) => {
   const vhosts = [...(additionalQueues?.keys() ?? [])]
   const vhostLimits = await limits.listForVhosts(client, vhosts).catch(ignoreStatus(401, 403))
   for (const {vhost, limits: current} of vhostLimits ?? []) {
@@ -228,8 +231,13 @@ const checkQueueLimits: Check = async (client, {purpose, additionalQueues, raise
     const [limit, additionalCount] = [Number(values['max-queues'] ?? -1), additionalQueues?.get(vhost)]
     if (limit < 0 || additionalCount === undefined) continue
     const neededCount = (await queues.list(client, vhost, ['name'])).length + additionalCount
-    if (neededCount > limit)
-      return `vhost '${vhost}' is limited to ${pluralize(limit, 'queue')}, but needs ${neededCount} to ${purpose}: raise max-queues with set_vhost_limits`
+    if (neededCount <= limit) continue
+    const newLimit = neededCount + possibleQueueCount
+    const problem = `vhost '${vhost}' is limited to ${pluralize(limit, 'queue')}, but needs ${possibleQueueCount > 0 ? 'up to ' : ''}${newLimit} to ${purpose}`
+    if (values !== current) return `${problem}: raise max-queues in the definitions`
+    // The command replaces all limits of the virtual host.
+    const command = ['set_vhost_limits', '--vhost', vhost, toCanonicalJson({...current, 'max-queues': newLimit})]
+    return `${problem}. To raise max-queues, run: rmqctl ${client.formatCommand(command)}`
   }
   return undefined
 }

@@ -3,6 +3,7 @@ import {describe, expect} from 'vitest'
 
 import {callApi} from '../../helpers/broker/api.js'
 import {delayResponse, InterceptingProxy, passThrough} from '../../helpers/intercepting_proxy.js'
+import {runSuggestion} from '../../helpers/live/doctor.js'
 import {it} from '../../helpers/live/isolated_vhost.js'
 import {drainQueue, fillQueue, rejectAll, whileUnacknowledged} from '../../helpers/live/queue_messages.js'
 import {sendRequest} from '../../helpers/live/requests.js'
@@ -26,6 +27,24 @@ async function prepareDeadLetters(
 }
 
 describe.concurrent('requeue_messages', () => {
+  it('works after its advice on max-queues, which keeps the other limits', async ({isolatedVhost}) => {
+    const {vhost, segment, rmqctl, declare} = isolatedVhost
+    await declare('dead', '--type', 'quorum')
+    await rmqctl('declare_binding', 'amq.fanout', 'dead')
+    for (const name of ['jobs', 'mails']) {
+      await declare(name, '--argument', 'x-dead-letter-exchange=amq.fanout')
+      await fillQueue(broker, vhost, name, 1)
+      await rejectAll(broker, vhost, name, 1)
+    }
+    await rmqctl('set_vhost_limits', '{"max-connections":50,"max-queues":6}')
+    const {exitCode, stderr} = await rmqctl('requeue_messages', 'dead')
+    expect(exitCode).toBe(69)
+    await runSuggestion(broker, {command: stderr.replace(/.*, run: /s, '').trim()})
+    const limits = await sendRequest(broker, 'GET', `/vhost-limits/${segment}`)
+    expect(limits).toEqual([{vhost, value: {'max-connections': 50, 'max-queues': 8}}])
+    expect(await rmqctl('requeue_messages', 'dead')).toMatchObject({exitCode: 0, stderr: ''})
+  })
+
   it('counts the messages of several shovels', async ({isolatedVhost}) => {
     const {vhost, rmqctl, declare} = isolatedVhost
     await declare('dead')

@@ -93,7 +93,10 @@ describe('the preflight check', () => {
       const parameters = [{component: 'vhost-limits', name: 'limits', value: {'max-queues': limit}}]
       return ['apply', '-p', 'full', file({queues, parameters})]
     }
-    await expectRefusal(applyWithLimit(4), "vhost 'full' is limited to 4 queues")
+    await expectRefusal(
+      applyWithLimit(4),
+      'is limited to 4 queues, but needs 6 to create objects: raise max-queues in the definitions',
+    )
     expect(await rmqctl(...applyWithLimit(6))).toMatchObject({exitCode: 0})
   })
 

@@ -5,6 +5,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {ignoreError, TooLarge} from '../../../lib/errors.js'
 import {toCanonicalJson} from '../../../lib/json.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
+import {assertRequirements} from '../../preflight.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {toMatchArguments} from './header_filter.js'
 import {evidenceKinds, type Origin, type Origins} from './origins.js'
@@ -59,7 +60,9 @@ export class RequeueRoute extends StagedRoute {
    * @throws ToolError as `openStaged` does
    */
   async openTo(queues: readonly string[]): Promise<void> {
-    await this.openStaged({type: 'headers', alternate: 'unsorted', queueCount: queues.length + 3}, async () => {
+    const originCount = Math.max(1, queues.length)
+    const needs = {queueCount: 3 + originCount, possibleQueueCount: this.#countPossibleOrigins(queues) - originCount}
+    await this.openStaged({type: 'headers', alternate: 'unsorted', ...needs}, async () => {
       const exchange = await this.addExchange('fanout', {suffix: 'unsorted'})
       this.#unsorted = await this.addStagingQueue()
       this.#copies = await this.addQueueForCopies()
@@ -67,6 +70,12 @@ export class RequeueRoute extends StagedRoute {
       await this.addReturnPath('unmatched')
       await mapConcurrently(queues, (queue) => this.#addOrigin(queue, !this.#options.filter))
     })
+  }
+
+  /** Each message that the sample has not shown may come from another of the likely origins. */
+  #countPossibleOrigins(known: readonly string[]): number {
+    const {origins, total, selected = 0} = this.#options
+    return Math.max(1, Math.min(new Set([...known, ...origins.expected]).size, known.length + total - selected))
   }
 
   async #addOrigin(name: string, isChecked: boolean): Promise<void> {
@@ -93,6 +102,8 @@ export class RequeueRoute extends StagedRoute {
     )
     const approved = await this.#options.approve(newQueues)
     await this.assertOpen()
+    const additionalQueues = new Map(approved.length > 0 ? [[this.vhost, approved.length]] : [])
+    await assertRequirements(this.#client, {purpose: 'stage the messages', additionalQueues})
     await mapConcurrently(approved, (queue) => this.#addOrigin(queue, false))
     this.#evidenceExchange ??= await this.#addEvidenceExchanges()
     await mapConcurrently(found, (origin) => this.#bindEvidence(origin))

@@ -14,7 +14,7 @@ import {MoveInProgressError} from './errors.js'
 import {type HeaderFilter, listCombinations, toMatchArguments} from './header_filter.js'
 import type {Pacer} from './pacer.js'
 import {type BindingDestination, type MoveResult, type ShovelOutcome, TemporaryRoute} from './route.js'
-import {planStagingQueues, type StagingOptions, toStagingPolicy} from './staging_plan.js'
+import {planStagingQueues, type QueueNeeds, type StagingOptions, toStagingPolicy} from './staging_plan.js'
 import {
   assertKept,
   assertNoneWithheld,
@@ -38,13 +38,11 @@ import {
 /** `unselected` messages do not match --header. `unmatched` messages have no origin to be requeued to. */
 type ReturnReason = 'unselected' | 'unmatched'
 
-interface Layout {
+interface Layout extends QueueNeeds {
   /** The type of the temporary exchange that sorts messages into the staging queues. */
   type: string
   /** The suffix, such as `unsorted`, of an alternate exchange for `StagedRoute.sortingExchange`. */
   alternate?: string
-  /** The number of queues that the caller of `openStaged` will declare, which must fit `max-queues`. */
-  queueCount: number
 }
 
 /** A staging queue and its destination. */
@@ -150,14 +148,9 @@ export class StagedRoute extends TemporaryRoute {
    * @throws ToolError (2) if an operator policy could make a staging queue lose messages, or if the source queue could
    *   not take back the messages that --header does not match; (69) if the staging queues exceed `max-queues`
    */
-  protected async openStaged({type, alternate, queueCount}: Layout, complete: () => Promise<unknown>): Promise<void> {
+  protected async openStaged({type, alternate, ...needs}: Layout, complete: () => Promise<unknown>): Promise<void> {
     const {filter} = this.#options
-    this.#declaration = await planStagingQueues(
-      this.#client,
-      this.#staging,
-      this.#options,
-      queueCount + (filter ? 1 : 0),
-    )
+    this.#declaration = await planStagingQueues(this.#client, this.#staging, this.#options, needs)
     await this.#assertMessagesCanReturn()
     const properties = alternate === undefined ? {} : {alternateExchange: `${this.name}-${alternate}`}
     await this.open(async () => {

@@ -3,7 +3,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {omitUndefined} from '../../../lib/json.js'
 import {replicaFields} from '../../../model/queue.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
-import {preflight} from '../../preflight.js'
+import {preflight, type Requirements} from '../../preflight.js'
 import {loadVhost} from '../../state/load.js'
 import {measureArrivalRisks} from '../../state/risks.js'
 import {overridePriority} from '../../temporary.js'
@@ -24,6 +24,11 @@ export interface StagingOptions {
   pacer?: Pacer | undefined
 }
 
+/** The queues that a move declares, which must fit `max-queues`. */
+export interface QueueNeeds extends Pick<Requirements, 'possibleQueueCount'> {
+  queueCount: number
+}
+
 /** Returns a top-priority policy that keeps the limits of other policies away from the staging queues. */
 export function toStagingPolicy(moveName: string) {
   const pattern = `^${toStagingPrefix(moveName)}-\\w+$`
@@ -34,14 +39,14 @@ export function toStagingPolicy(moveName: string) {
  * Returns the declaration of the staging queues, which are quorum queues if the source is replicated. They get its
  * dead-letter settings, in case a message with its own TTL expires in them.
  *
- * @param count the number of queues that the move needs
+ * @param needs without the queue for the messages that `options.filter` does not select
  * @throws ToolError as `StagedRoute.openStaged` does
  */
 export async function planStagingQueues(
   client: HttpClient,
   staging: Staging,
   options: StagingOptions,
-  count: number,
+  needs: QueueNeeds,
 ): Promise<queues.QueueDeclaration> {
   const {source} = staging
   const [{type, node, slave_nodes: mirrors}, state] = await Promise.all([
@@ -63,8 +68,12 @@ export async function planStagingQueues(
   const declaration = {durable: true, auto_delete: false, arguments: args}
   if (!options.isLossAllowed && state.facts.rules.operatorPolicies.length > 0)
     await assertQueuesKeepMessages(client, staging, declaration, {total, previousTtlMs: retention.limit('message-ttl')})
-  const additionalQueues = new Map([[source.vhost, count]])
-  await preflight(client, {purpose: 'stage the messages', additionalQueues})
+  const additionalQueues = new Map([[source.vhost, needs.queueCount + (filter ? 1 : 0)]])
+  await preflight(client, {
+    purpose: 'stage the messages',
+    additionalQueues,
+    possibleQueueCount: needs.possibleQueueCount,
+  })
   return isReplicated || node === undefined ? declaration : {...declaration, node}
 }
 

@@ -92,6 +92,46 @@ describe('a staging queue', () => {
   })
 })
 
+describe('a requeue under max-queues', () => {
+  const setLimit = (limit: number) =>
+    broker.on(/^GET \/vhost-limits/, () => [200, [{vhost: '/', value: {'max-connections': 50, 'max-queues': limit}}]])
+  const toAdvice = (limit: number) =>
+    expect.stringContaining(` --vhost / '{"max-connections":50,"max-queues":${limit}}'\n`)
+  const mails = createMessages(1, {'x-last-death-queue': 'mails'})
+  beforeEach(() => {
+    for (const name of ['jobs', 'mails']) broker.addQueue(name, [], {'x-dead-letter-exchange': 'dlx'})
+    broker.addExchange('dlx', 'fanout')
+    broker.bind('dlx', 'failed')
+  })
+
+  it.each([
+    ['quorum', [], 8],
+    ['quorum', ['--count=1'], 7],
+    ['classic', [], 7],
+  ])('advises a limit for each origin that a %s queue may have, with %j', async (type, flags, limit) => {
+    broker.addQueue('failed', deadLetters(), {'x-queue-type': type})
+    setLimit(6)
+    expect(await requeue(...flags)).toMatchObject({exitCode: 69, stderr: toAdvice(limit)})
+    expect([broker.startedShovels, broker.leftovers]).toEqual([[], []])
+  })
+
+  it('needs no room for an origin without messages', async () => {
+    broker.addQueue('failed', deadLetters(), quorum)
+    setLimit(7)
+    expect(await requeue()).toMatchObject({exitCode: 0})
+  })
+
+  it.each([
+    [7, {exitCode: 3, stderr: toAdvice(8)}, 3],
+    [8, {exitCode: 0}, 0],
+  ])('checks a limit of %i again for the origins that it finds', async (limit, outcome, remaining) => {
+    broker.addQueue('failed', [...deadLetters(), ...mails], quorum)
+    setLimit(limit)
+    expect(await requeue()).toMatchObject(outcome)
+    expect([contents().failed?.length, broker.leftovers]).toEqual([remaining, []])
+  })
+})
+
 describe('staged messages', () => {
   it.each<[string, () => unknown, string]>([
     ['is deleted', () => broker.deleteQueue('jobs'), "queue 'jobs' was deleted during the move"],
