@@ -101,6 +101,10 @@ export class StagedRoute extends TemporaryRoute {
     return this.returned.unselected + this.returned.unmatched
   }
 
+  get #deliveredCount(): number {
+    return [...this.delivered.values()].reduce((sum, count) => sum + count, 0)
+  }
+
   /** The share of a chunk that --header selects is unknown, so its messages are paced only when they are delivered. */
   get #pacer(): Pacer | undefined {
     return this.#options.pacer?.isStaged ? this.#options.pacer : undefined
@@ -120,7 +124,7 @@ export class StagedRoute extends TemporaryRoute {
    *   a shovel was deleted early.
    */
   recount(sorted: MoveResult): MoveResult {
-    const moved = [...this.delivered.values()].reduce((sum, count) => sum + count, 0)
+    const moved = this.#deliveredCount
     const isEstimate = (sorted.isStarved || sorted.wasCancelled) && !sorted.isBlocked
     const undelivered =
       isEstimate || this.#pacer?.signal.aborted ? 0 : Math.max(0, sorted.moved - moved - this.returnedCount)
@@ -329,7 +333,9 @@ export class StagedRoute extends TemporaryRoute {
       await super.close()
       if (wasTakenOver && (await selectExisting(this.#client, this.#staging)).queues.length > 0)
         throw new ToolError('another move seems to be returning the staged messages.', 'partial')
-      if (isDrained) await assertNoneWithheld(this.#client, this.#staging, this.#flushedAt)
+      // The shovels take at most `total` messages, and only ready ones are counted.
+      const mayWithhold = this.#deliveredCount + this.returnedCount !== this.#options.total
+      if (isDrained && mayWithhold) await assertNoneWithheld(this.#client, this.#staging, this.#flushedAt)
       if (isDrained) await deleteStaging(this.#client, this.#staging)
       else await rollBackStaging(this.#client, await selectExisting(this.#client, this.#staging))
     } catch (error) {

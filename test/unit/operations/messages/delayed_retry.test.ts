@@ -2,7 +2,7 @@ import {beforeEach, describe, expect, it} from 'vitest'
 import {clock} from '../../../../src/lib/clock.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
-import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
+import {createMessages, FakeBroker, type FakeQueue} from '../../../helpers/fake_broker.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {quorum} from '../../../helpers/replacement.js'
 import {run} from '../../../helpers/run.js'
@@ -320,20 +320,33 @@ describe('messages that a publisher has delayed', () => {
     expect(clock.now() - start).toBeLessThan(2000)
   })
 
-  it.each([
-    [1, 3],
-    [0, 0],
-  ])('a move whose staging queue delays %i of them exits with %i', async (withheld, exitCode) => {
-    addJobs({}, {version: '4.4.2'})
-    broker.on(/^PUT \/parameters/, () => {
-      for (const [name, queue] of broker.queues) {
-        const get = () => queue.messages.length + withheld
-        if (name.endsWith('-staging-0'))
-          queue.overrides = Object.defineProperty({}, 'messages', {enumerable: true, get})
-      }
+  describe.each([
+    ['move_messages jobs other --header=x-last-death-queue=other', '-staging-1'],
+    ['move_messages jobs other --header=x-last-death-queue=other', '-staging-0'],
+    ['requeue_messages jobs', '-staging-2'],
+    ['requeue_messages jobs', '-staging-0'],
+  ])('%s', (line, suffix) => {
+    const findStaging = () => [...broker.queues.values()].find(({name}) => name.endsWith(suffix))
+    beforeEach(() => void addJobs({}, {version: '4.4.2'}))
+
+    it(`keeps the queue ${suffix} if it delays one`, async () => {
+      broker.once(/^GET \/parameters\/shovel\/rmqctl/, () => {
+        const filled = [...broker.queues.values()].find(({name, messages}) => /-staging-\d/.test(name) && messages[0])
+        filled?.messages.pop()
+        const queue = findStaging() as FakeQueue
+        const get = () => queue.messages.length + 1
+        queue.overrides = Object.defineProperty({}, 'messages', {enumerable: true, get})
+      })
+      expect(await rmqctl(line)).toMatchObject({exitCode: 3})
+      expect(findStaging()).toBeDefined()
     })
-    expect(await rmqctl('move_messages jobs other --header=x-last-death-queue=other')).toMatchObject({exitCode})
-    expect(broker.leftovers.some((name) => name.endsWith('-staging-0'))).toBe(withheld > 0)
+
+    it(`does not wait for the counts of ${suffix} if all messages have left`, async () => {
+      expect(await rmqctl(line)).toMatchObject({exitCode: 0})
+      const closing = broker.requests.slice(broker.requests.findLastIndex((each) => each.startsWith('PUT /param')))
+      expect(closing.filter((each) => each.startsWith('GET /queues/') && each.endsWith(suffix))).toEqual([])
+      expect(broker.leftovers).toEqual([])
+    })
   })
 })
 
