@@ -16,19 +16,17 @@ import {removeOrphanedQueue} from '../../state/orphaned_queue.js'
 import {isStagingQueue, movePrefix, toMoveNamePattern} from '../../temporary.js'
 import {withClaim} from './claim.js'
 import {CompetingMoveError, MoveInProgressError} from './errors.js'
+import {renewalIntervalMs} from './route.js'
 import {waitForEarlierShovel} from './shovel.js'
 import {createStagingError, rollBackStaging, type Staging, selectExisting, toStagingPrefix} from './staging_queues.js'
 
 /**
- * How long another move must show no progress to count as ended. With a quorum source, or while it returns staged messages,
- * a move may wait two ticks between shovels (`withCounts`). Only the pauses between polls count, since a slow broker
- * delays that move as it delays the polls.
+ * A move that has not renewed its claim for this long is dead. Only the pauses between polls count, since a slow broker
+ * delays the renewals as it delays the polls.
  */
-const quietPeriodsMs = {default: 6000, withCounts: 15_000}
+const claimTtlMs = 3 * renewalIntervalMs
 
 const pollIntervalMs = 250
-
-type Source = ResourceRef & {type: string}
 
 const maxAttempts = 20
 
@@ -45,7 +43,7 @@ const backoffMs = (attempt: number) => randomInt(Math.min(250 * 2 ** attempt, 30
  */
 export async function runAfterEarlierMoves<T>(
   client: HttpClient,
-  source: Source,
+  source: ResourceRef,
   move: (earlierFailure: ToolError | undefined) => Promise<T>,
 ): Promise<T> {
   const skipInDryRun = (error: unknown) => {
@@ -82,7 +80,7 @@ export async function assertNoOtherMove(client: HttpClient, source: ResourceRef)
  *
  * @returns an error (3) if staged messages could not be returned. The caller's own move may make room for them.
  */
-async function finishEarlierMoves(client: HttpClient, source: Source): Promise<ToolError | undefined> {
+async function finishEarlierMoves(client: HttpClient, source: ResourceRef): Promise<ToolError | undefined> {
   const moveNames = await waitForMoves(client, source)
   // Without its first exchange, a move starts no shovel, and nothing is routed into the rest.
   for (const name of moveNames) await ignoreNotFound(exchanges.remove(client, source.vhost, name))
@@ -111,42 +109,33 @@ async function findMoves(client: HttpClient, source: ResourceRef) {
     parameters.listInVhost(client, source.vhost, 'shovel'),
   ])
   const shovels = allShovels.filter(({name}) => pattern.test(name))
-  const objects = [...found.exchanges, ...found.queues, ...found.policies, ...shovels]
-  const toMoveName = ({name}: {name: string}) => pattern.exec(name)?.[0] ?? name
-  // The exchanges of a move are deleted before its staged messages return.
-  const openMoves = new Set(found.exchanges.map(toMoveName))
-  const isRollingBack = objects.some((each) => isStagingQueue(each.name) && !openMoves.has(toMoveName(each)))
-  // A poll misses most shovels, but sees the objects that a move declares, and which of its queues they have filled or emptied.
-  const filled = found.queues.length > 0 ? await listFilledQueues(client, source.vhost, pattern) : []
-  const progress = JSON.stringify([objects.map(({name}) => name).sort(), filled.sort()])
-  return {names: [...new Set(objects.map(toMoveName))], shovels, isRollingBack, progress}
+  const names = [...found.exchanges, ...found.queues, ...found.policies, ...shovels].map(({name}) => name)
+  return {
+    moves: [...new Set(names.map((name) => pattern.exec(name)?.[0] ?? name))],
+    shovels,
+    state: names.sort().join(),
+  }
 }
 
-async function listFilledQueues(client: HttpClient, vhost: string, pattern: RegExp): Promise<string[]> {
-  const counted = await queues.list(client, vhost, ['name', 'messages'], {prefix: movePrefix, source: 'queue'})
-  return counted.filter(({name, messages}) => pattern.test(name) && messages !== 0).map(({name}) => name)
-}
-
-/** @returns the names of the moves that have left objects behind */
-async function waitForMoves(client: HttpClient, source: Source): Promise<string[]> {
-  let lastProgress: string | undefined
+/** Waits for as long as other moves have a shovel, or their objects change. @returns the names of the dead moves */
+async function waitForMoves(client: HttpClient, source: ResourceRef): Promise<string[]> {
+  let lastState = ''
   let quietMs = 0
   const observe = async () => {
-    const {names, shovels, isRollingBack, progress} = await findMoves(client, source)
+    const {moves, shovels, state} = await findMoves(client, source)
     for (const shovel of shovels) await waitForMoveShovel(client, source, shovel)
-    quietMs = shovels.length > 0 || progress !== lastProgress ? 0 : quietMs + pollIntervalMs
-    if (names.length > 0) lastProgress = progress
-    const waitsForCounts = source.type === 'quorum' || isRollingBack
-    const isQuiet = quietMs >= quietPeriodsMs[waitsForCounts ? 'withCounts' : 'default']
-    return {names, haveEnded: names.length === 0 || isQuiet}
+    quietMs = shovels.length > 0 || state !== lastState ? 0 : quietMs + pollIntervalMs
+    lastState = state
+    return moves
   }
-  const describeWait = () => (lastProgress ? `an earlier move out of '${source.name}'` : '')
-  const wait = () => poll(observe, {until: ({haveEnded}) => haveEnded, intervalMs: pollIntervalMs})
+  const describeWait = () => (lastState ? `an earlier move out of '${source.name}'` : '')
+  const wait = () =>
+    poll(observe, {until: (moves) => moves.length === 0 || quietMs >= claimTtlMs, intervalMs: pollIntervalMs})
   try {
-    return (await client.waitFor(describeWait, wait)).names
+    return await client.waitFor(describeWait, wait)
   } catch (error) {
     const isTimeout = error instanceof TimedOut && error.limit === 'deadline'
-    if (!lastProgress || !isTimeout) throw error
+    if (!lastState || !isTimeout) throw error
     const message = `nothing was moved, because --timeout expired while waiting for ${describeWait()}.`
     throw new ToolError(message, 'temporary')
   }

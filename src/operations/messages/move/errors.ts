@@ -19,9 +19,15 @@ export const dataLossError = (reason: string) =>
   new ToolError(`nothing was moved: ${reason}. To move the messages anyway, add --allow-data-loss.`, 'differs')
 
 /** Runs a move and closes its route, except after a `MoveInProgressError`, when the shovel still needs it. */
-export async function withRouteCleanup<T>(route: {close: () => Promise<void>}, run: () => Promise<T>): Promise<T> {
+export async function withRouteCleanup<T>(
+  route: {close: () => Promise<void>; stopRenewal?: () => Promise<void>},
+  run: () => Promise<T>,
+): Promise<T> {
   const result = await run().catch(async (error) => {
-    if (error instanceof MoveInProgressError) throw error
+    if (error instanceof MoveInProgressError) {
+      await route.stopRenewal?.()
+      throw error
+    }
     // The error of the move is more useful than a cleanup error, unless that says where messages are.
     await route.close().catch((cleanupError) => {
       if (cleanupError instanceof StagedMessagesError && error instanceof ToolError)

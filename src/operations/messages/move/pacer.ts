@@ -2,7 +2,6 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
 import {formatApproximateDuration, formatCount, formatQuantity} from '../../../lib/numbers.js'
-import {poll} from '../../../lib/poll.js'
 import {describeRetryDelay} from '../../../model/retention.js'
 import {describeRisk} from '../../../model/risks/risk.js'
 import {findLocalShovelObstacle, hasAmqp10Clients} from '../../state/amqp10.js'
@@ -64,9 +63,11 @@ export class Pacer {
   async next(route: TemporaryRoute, maxSize: number): Promise<PacedChunk> {
     if (this.#dueAt === undefined) this.#startedAt = clock.now()
     const dueAt = this.#dueAt ?? this.#startedAt
-    const intervalMs = () => Math.min(1000, Math.ceil(dueAt - clock.now()))
-    await poll(() => route.showProgress(), {until: () => clock.now() >= dueAt, intervalMs, signal: this.signal})
+    while (clock.now() < dueAt && !this.signal.aborted)
+      await clock.sleep(Math.min(1000, Math.ceil(dueAt - clock.now())))
     if (this.signal.aborted) return {size: 0, minPrefetchCount: 0}
+    // `route.carry` checks the route before each chunk out of the source.
+    if (this.isStaged) await route.assertOpen()
     const lateMs = Math.min(clock.now() - dueAt, maxCatchUpMs)
     const {initial, current} = this.#redelivered
     const minSize = this.#count < initial ? Math.ceil(initial / maxExtraDeliveries) : 0

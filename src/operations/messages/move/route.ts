@@ -36,6 +36,9 @@ export interface BindingDestination {
   type: 'queue' | 'exchange'
 }
 
+/** How often a move renews its claim. A shorter move sends no request for that. */
+export const renewalIntervalMs = 2000
+
 /**
  * The exchange to which the shovel of a move publishes, and the temporary exchanges and queues behind it. If the queue of
  * a route from `toQueue` is deleted, its exchange is auto-deleted, which stops the shovel and keeps the messages in the
@@ -48,8 +51,11 @@ export class TemporaryRoute {
   exchange: string
   /** The destination queue, if the shovel publishes to its lasting exchange. */
   #queue: string | undefined
-  readonly #declaredExchanges: ResourceRef[] = []
+  /** The virtual host of each temporary exchange, by name. */
+  readonly #declaredExchanges = new Map<string, string>()
   #step = 0
+  #timer: NodeJS.Timeout | undefined
+  #renewal: Promise<boolean> | undefined
   readonly #declaredQueues = new Set<string>()
   readonly #client: HttpClient
   readonly #source: ResourceRef
@@ -111,7 +117,32 @@ export class TemporaryRoute {
     const pattern = toMoveNamePattern(this.#source)
     if (existing.some((name) => name !== this.name && pattern.exec(name)?.[0] === name))
       throw new CompetingMoveError(this.#source)
-    for (const name of existing) if (isAbandoned(name, 'move')) await this.#deleteExchange({vhost, name})
+    for (const name of existing) if (isAbandoned(name, 'move')) await this.#deleteExchange(name)
+    this.#timer = setInterval(() => void this.renewClaim().catch(ignoreError(ToolError)), renewalIntervalMs).unref()
+  }
+
+  /**
+   * Shows other moves that this one is alive, by replacing its unbound exchange `-step-N` with the next.
+   *
+   * @returns false if a later move has taken over, and deleted the exchanges of this one
+   */
+  protected renewClaim(): Promise<boolean> {
+    this.#renewal ??= this.#replaceStep().finally(() => (this.#renewal = undefined))
+    return this.#renewal
+  }
+
+  async #replaceStep(): Promise<boolean> {
+    const existing = await exchanges.listNamesByPrefix(this.#client, this.#source.vhost, this.name)
+    if (existing.length === 0) return false
+    await this.addExchange('fanout', {suffix: `step-${++this.#step}`, isInSource: true})
+    for (const name of existing.filter(isStep)) await this.#deleteExchange(name)
+    return true
+  }
+
+  /** Lets the claim expire, so that the next move recovers whatever the route leaves behind. */
+  async stopRenewal(): Promise<void> {
+    clearInterval(this.#timer)
+    await this.#renewal?.catch(ignoreError(ToolError))
   }
 
   /**
@@ -128,7 +159,7 @@ export class TemporaryRoute {
     // Other moves look in the virtual host of the source, whatever their destination is.
     const isClaim = this.#hasGeneratedName && suffix === undefined
     const vhost = isClaim || isInSource ? this.#source.vhost : this.vhost
-    this.#declaredExchanges.push({vhost, name})
+    this.#declaredExchanges.set(name, vhost)
     const exchangeArguments = alternateExchange === undefined ? {} : {'alternate-exchange': alternateExchange}
     const properties = {type, durable: true, auto_delete: true, internal: false, arguments: exchangeArguments}
     await exchanges.declare(this.#client, vhost, name, properties)
@@ -156,21 +187,6 @@ export class TemporaryRoute {
   async carry(runShovel: () => Promise<ShovelOutcome>, _signal: AbortSignal): Promise<ShovelOutcome> {
     await this.assertOpen()
     return runShovel()
-  }
-
-  /**
-   * Replaces an unbound exchange with one of a new name. Other moves miss the short shovels of a paced move, and would take it
-   * for killed.
-   *
-   * @throws ToolError as `assertOpen` does
-   */
-  async showProgress(): Promise<void> {
-    await this.assertOpen()
-    const previous = this.#declaredExchanges.find(({name}) => name === `${this.name}-step-${this.#step}`)
-    await this.addExchange('fanout', {suffix: `step-${++this.#step}`, isInSource: true})
-    if (!previous) return
-    await this.#deleteExchange(previous)
-    this.#declaredExchanges.splice(this.#declaredExchanges.indexOf(previous), 1)
   }
 
   /** Runs after the last chunk. `StagedRoute` then returns the messages that it has set aside. */
@@ -203,12 +219,23 @@ export class TemporaryRoute {
       throw createError(`the bindings of exchange '${this.exchange}' have changed`)
   }
 
-  /** Deletes the temporary exchanges and queues of the route. */
-  async close(): Promise<void> {
-    for (const exchange of this.#declaredExchanges.splice(0)) await this.#deleteExchange(exchange)
+  /** Deletes the temporary exchanges and queues of the route, but goes on renewing its claim. */
+  protected async dismantle(): Promise<void> {
+    for (const name of this.#declaredExchanges.keys()) if (!isStep(name)) await this.#deleteExchange(name)
     for (const name of this.#declaredQueues) await ignoreNotFound(queues.remove(this.#client, this.vhost, name, []))
     this.#declaredQueues.clear()
   }
 
-  #deleteExchange = ({vhost, name}: ResourceRef) => ignoreNotFound(exchanges.remove(this.#client, vhost, name))
+  /** Deletes the temporary exchanges and queues of the route, and releases its claim. */
+  async close(): Promise<void> {
+    await this.dismantle().finally(() => this.stopRenewal())
+    for (const name of this.#declaredExchanges.keys()) await this.#deleteExchange(name)
+  }
+
+  async #deleteExchange(name: string): Promise<void> {
+    await ignoreNotFound(exchanges.remove(this.#client, this.#declaredExchanges.get(name) ?? this.#source.vhost, name))
+    this.#declaredExchanges.delete(name)
+  }
 }
+
+const isStep = (name: string): boolean => /-step-\d+$/.test(name)

@@ -1,10 +1,9 @@
-import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as policies from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {repeatAfterDelay, runCheck} from '../../../client/http/revalidation.js'
 import {clock, sleepUntil} from '../../../lib/clock.js'
-import {ToolError} from '../../../lib/errors.js'
+import {ignoreError, ToolError} from '../../../lib/errors.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import {pluralize} from '../../../lib/text.js'
 import {canCheckPermissions, preflight} from '../../preflight.js'
@@ -319,28 +318,32 @@ export class StagedRoute extends TemporaryRoute {
     return new ToolError(summary, 'partial', {cause})
   }
 
-  /** A later move that takes this one for killed deletes its exchanges, and takes over its staging queues. */
-  async #wasTakenOver(): Promise<boolean> {
-    return (await exchanges.listNamesByPrefix(this.#client, this.vhost, this.name)).length === 0
-  }
-
   /** Deletes the temporary objects, and returns undelivered messages to the source. @throws ToolError (3) if that fails */
   override async close(): Promise<void> {
     if (this.#staging.queues.length === 0) return super.close()
-    const isDrained = !this.#hasFailed && !this.#holdsMessagesBack
     try {
-      const wasTakenOver = !isDrained && (await this.#wasTakenOver())
-      await super.close()
-      if (wasTakenOver && (await selectExisting(this.#client, this.#staging)).queues.length > 0)
-        throw new ToolError('another move seems to be returning the staged messages.', 'partial')
-      // The shovels take at most `total` messages, and only ready ones are counted.
-      const mayWithhold = this.#deliveredCount + this.returnedCount !== this.#options.total
-      if (isDrained && mayWithhold) await assertNoneWithheld(this.#client, this.#staging, this.#flushedAt)
-      if (isDrained) await deleteStaging(this.#client, this.#staging)
-      else await rollBackStaging(this.#client, await selectExisting(this.#client, this.#staging))
+      await this.#removeStaging()
     } catch (error) {
       throw error instanceof ToolError ? createStagingError(this.#client, this.#staging, error) : error
+    } finally {
+      await super.close().catch(ignoreError(ToolError))
     }
+  }
+
+  async #removeStaging(): Promise<void> {
+    const isDrained = !this.#hasFailed && !this.#holdsMessagesBack
+    // The shovels take at most `total` messages, and only ready ones are counted.
+    const isComplete = isDrained && this.#deliveredCount + this.returnedCount === this.#options.total
+    // The renewals go on only if `dismantle` leaves an exchange.
+    const isHeld = isComplete || (await this.renewClaim())
+    await this.dismantle()
+    if (!isDrained) {
+      const staging = await selectExisting(this.#client, this.#staging)
+      if (isHeld || staging.queues.length === 0) return rollBackStaging(this.#client, staging)
+      throw new ToolError('another move seems to be returning the staged messages.', 'partial')
+    }
+    if (!isComplete) await assertNoneWithheld(this.#client, this.#staging, this.#flushedAt)
+    await deleteStaging(this.#client, this.#staging)
   }
 }
 

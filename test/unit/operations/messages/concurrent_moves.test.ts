@@ -18,6 +18,11 @@ function startOtherMove(source = 'failed'): string {
   return name
 }
 
+function renewClaim(move: string, step: number): void {
+  broker.addExchange(`${move}-step-${step}`, 'fanout')
+  broker.exchanges.delete(`${move}-step-${step - 1}`)
+}
+
 let broker: FakeBroker
 beforeEach(() => {
   useFakeClock()
@@ -146,7 +151,7 @@ describe('a move that waits for others', () => {
 
   it.each<[string, (move: string, step: number) => unknown]>([
     ['declares objects', (move, step) => broker.addExchange(`${move}-${step}`, 'fanout')],
-    ['fills and empties a staging queue', (move, step) => broker.addQueue(`${move}-staging-0`, deadLetters(step % 2))],
+    ['renews its claim', renewClaim],
   ])('deletes nothing of a slow move that %s, although it sees no shovel', async (_, proceed) => {
     const other = startOtherMove()
     let polls = 0
@@ -174,28 +179,29 @@ describe('a move that waits for others', () => {
     expect(broker.writes[0]).toMatch(request)
   })
 
-  it('allows a rollback the time to count its staging queues', async () => {
-    const staging = broker.addQueue(`${generateMoveName({vhost: '/', name: 'failed'})}-staging-0`)
+  it.each([
+    [true, []],
+    [false, ['staged']],
+  ])('leaves a rollback its staged messages only if it renews its claim: %s', async (isAlive, recovered) => {
+    const other = generateMoveName({vhost: '/', name: 'failed'})
+    const staging = broker.addQueue(`${other}-staging-0`, [{payload: 'staged'}])
     let polls = 0
     broker.on(shovelListing, () => {
-      if (++polls === 30) broker.deleteQueue(staging.name)
+      if (++polls % 8 === 0 && polls < 80 && isAlive) renewClaim(other, polls / 8)
+      if (polls !== (isAlive ? 80 : 40)) return
+      broker.deleteQueue(staging.name)
+      broker.exchanges.delete(`${other}-step-9`)
     })
     expect(await run('move_messages', 'failed', 'jobs')).toMatchObject({exitCode: 0})
-    expect(broker.writes[0]).toMatch(firstWrite)
+    expect(broker.getPayloads('jobs')).toEqual(['m1', 'm2', 'm3', ...recovered])
   })
 
-  it.each([
-    ['quorum', firstWrite],
-    ['classic', /^DELETE \/exchanges/],
-  ])('allows them the time for message counts only if the source needs it: %s', async (type, request) => {
+  it.each(['quorum', 'classic'])('takes over a claim on a %s queue that is not renewed', async (type) => {
     broker.addQueue('failed', deadLetters(3), {'x-queue-type': type})
     const other = startOtherMove()
-    let polls = 0
-    broker.on(shovelListing, () => {
-      if (++polls === 40) broker.exchanges.delete(other)
-    })
     expect(await run('move_messages', 'failed', 'jobs')).toMatchObject({exitCode: 0})
-    expect(broker.writes[0]).toMatch(request)
+    const waiting = broker.requests.slice(0, broker.requests.indexOf(`DELETE /exchanges/${other}`))
+    expect(waiting.filter((request) => shovelListing.test(request))).toHaveLength(25)
   })
 
   it('names them when its timeout expires', async () => {
@@ -234,6 +240,26 @@ describe('a move that another overtakes while it checks its destination', () => 
     broker.once(firstWrite, () => void destination.messages.push(...source.messages.splice(0, 1)))
     expect(await run('move_messages', 'failed', 'short', '--count', '1')).toMatchObject({exitCode})
     expect([broker.getPayloads('short'), broker.leftovers]).toEqual([payloads, []])
+  })
+})
+
+describe('the claim of a move', () => {
+  const renewal = /^PUT \/exchanges\/.*-step-\d+$/
+
+  it('costs a short move no renewal, and needs no room under max-queues', async () => {
+    expect(await run('move_messages', 'failed', 'jobs')).toMatchObject({exitCode: 0})
+    expect(broker.writes.filter((request) => renewal.test(request) || request.startsWith('PUT /queues'))).toEqual([])
+  })
+
+  it('is renewed during a rollback', async () => {
+    broker.once(/^PUT \/parameters/, () => {
+      broker.deleteQueue('jobs')
+      broker.on(/^(PUT|DELETE) \/(parameters|policies)/, () => void vi.advanceTimersByTime(2000))
+    })
+    expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 3})
+    const rollback = broker.writes.slice(broker.writes.indexOf('PUT /exchanges/failed.rmqctl'))
+    expect(rollback).toContainEqual(expect.stringMatching(renewal))
+    expect([broker.getPayloads('failed'), broker.leftovers]).toEqual([['m1', 'm2', 'm3'], []])
   })
 })
 

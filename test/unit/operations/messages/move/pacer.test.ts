@@ -54,11 +54,18 @@ describe.each(['move_messages failed jobs', 'requeue_messages failed'])('%s --ra
     expect([broker.getPayloads('failed'), broker.leftovers]).toEqual([payloads(12).slice(moved), []])
   })
 
-  it('shows other moves that it is alive in every second', async () => {
-    const states = new Set<string>()
-    broker.on(/^PUT \/parameters\/shovel/, () => void states.add(broker.leftovers.join()))
+  it('shows other moves that it is alive', async () => {
     expect(await move('--rate', '1')).toMatchObject({exitCode: 0})
-    expect(states.size).toBeGreaterThanOrEqual(12)
+    expect(broker.writes.filter((request) => /^PUT .*-step-/.test(request))).toHaveLength(5)
+  })
+
+  it.each([[[]], [['--header', 'cause=timeout']]])('notices a takeover between two chunks, with %j', async (flags) => {
+    broker.on(/^GET \/parameters\/shovel\/rmqctl/, () => {
+      if (deliveries.length > 0) for (const name of broker.leftovers) broker.exchanges.delete(name)
+    })
+    const stderr = expect.stringContaining('its temporary exchange was deleted')
+    expect(await move('--rate', '1', ...flags)).toMatchObject({exitCode: 3, stderr})
+    expect(deliveries).toHaveLength(1)
   })
 
   it.each(['0', '-1', '0.5', 'abc'])('rejects the rate %s', async (rate) => {
@@ -87,7 +94,7 @@ describe.each(['move_messages failed jobs', 'requeue_messages failed'])('%s --ra
 })
 
 describe('Pacer', () => {
-  const route = {showProgress: async () => {}} as TemporaryRoute
+  const route = {} as TemporaryRoute
   const createPacer = (rate: number) => new Pacer(rate, new AbortController().signal)
 
   it('catches up with a slow broker, but not with a long stall', async () => {

@@ -48,3 +48,53 @@ describe('a temporary route', () => {
     expect(close).not.toHaveBeenCalled()
   })
 })
+
+describe('the claim of a route', () => {
+  const open = () => TemporaryRoute.toQueue(connectToMock(), source, {vhost: '/', name: 'b'})
+
+  it('is renewed every two seconds, with one exchange at a time', async () => {
+    const route = await open()
+    for (const step of [1, 2, 3]) {
+      vi.advanceTimersByTime(2000)
+      await expect.poll(() => broker.leftovers).toEqual([route.name, `${route.name}-step-${step}`])
+    }
+    await route.close()
+    expect([broker.leftovers, vi.getTimerCount()]).toEqual([[], 0])
+  })
+
+  it('leaves nothing if the route is closed during a renewal', async () => {
+    const route = await open()
+    const closed = Promise.withResolvers<void>()
+    broker.once(/^PUT .*-step-1/, () => closed.resolve(route.close()))
+    vi.advanceTimersByTime(2000)
+    await closed.promise
+    expect(broker.leftovers).toEqual([])
+  })
+
+  it('survives a failed renewal', async () => {
+    const route = await open()
+    broker.once(/^PUT .*-step-1/, () => [400, {error: 'bad_request', reason: 'no'}])
+    const renew = () => {
+      vi.advanceTimersByTime(2000)
+      return broker.leftovers
+    }
+    await expect.poll(renew).toContainEqual(expect.stringContaining('-step-'))
+    await route.close()
+    expect(broker.leftovers).toEqual([])
+  })
+
+  it('is not renewed after a takeover', async () => {
+    const route = await open()
+    broker.exchanges.delete(route.name)
+    vi.advanceTimersByTime(2000)
+    await route.stopRenewal()
+    expect(broker.leftovers).toEqual([])
+  })
+
+  it('expires if the route stays open for a shovel', async () => {
+    const route = await open()
+    const fail = () => Promise.reject(new MoveInProgressError('down', 'partial'))
+    await expect(withRouteCleanup(route, fail)).rejects.toThrow('down')
+    expect([broker.leftovers, vi.getTimerCount()]).toEqual([[route.name], 0])
+  })
+})
