@@ -116,7 +116,7 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
       const {queue, line, total, omittedHeaders = [], ...message} = input
       this.#total = total
       for (const name of omittedHeaders) this.#omittedHeaders.add(name)
-      if (line !== undefined) await restorer.assertKept(queue, message)
+      if (line !== undefined) await restorer.assertKept(queue, message, total)
       if (this.isDryRun && queue === undefined) await this.#assertReceiversRun(message)
       await publications.add(line, async () => {
         if (!(await restorer.publish(queue, message))) this.#unroutableCount++

@@ -12,16 +12,19 @@ import {NotLoaded, Routing, type Topology} from './routing.js'
 export interface Volume {
   messages: Count
   bytes: Count
+  /** If `messages` is unknown: that number by the last counts of quorum queues, which may be seconds old. */
+  estimate?: Count
 }
 
 export const unknownVolume: Volume = {messages: 'unknown', bytes: 'unknown'}
 export const emptyVolume: Volume = {messages: 0, bytes: 0}
 
 /** Adds up message counts and sizes in bytes. A sum is unknown if one of its terms is. */
-export const sumVolumes = (volumes: readonly Volume[]): Volume => ({
-  messages: sumOf(volumes.map(({messages}) => messages)),
-  bytes: sumOf(volumes.map(({bytes}) => bytes)),
-})
+export function sumVolumes(volumes: readonly Volume[]): Volume {
+  const sum = {messages: sumOf(volumes.map(({messages}) => messages)), bytes: sumOf(volumes.map(({bytes}) => bytes))}
+  const estimate = sumOf(volumes.map((each) => each.estimate ?? each.messages))
+  return estimate === sum.messages ? sum : {...sum, estimate}
+}
 
 /** A queue as `GET /api/queues` reports it, or only the definition of one that is about to be declared. */
 export type QueueRecord = QueueDefinition & Partial<Queue>
@@ -186,8 +189,11 @@ export class VhostState {
    */
   volume(name: string): Volume {
     const {queue} = this.queueState(name)
-    const messages = hasStaleCounts(queue) ? 'unknown' : countOf(queue)
-    return this.facts.volumes?.get(name) ?? (messages === 0 ? emptyVolume : {messages, bytes: 'unknown'})
+    const measured = this.facts.volumes?.get(name)
+    if (measured) return measured
+    const messages = countOf(queue)
+    if (hasStaleCounts(queue)) return queue.type === 'quorum' ? {...unknownVolume, estimate: messages} : unknownVolume
+    return messages === 0 ? emptyVolume : {messages, bytes: 'unknown'}
   }
 
   /** Returns the last known number of messages in a queue, which may be stale. */

@@ -102,12 +102,29 @@ function findArrivalHazards(state: VhostState, name: string, incoming: Incoming,
   return isPredictable ? hazards : hazards.map((hazard) => ({...hazard, messages: 'unknown'}))
 }
 
+/** How many messages a quorum queue is assumed to get at most between two of its counts. */
+const minAmpleRoom = 40_000
+
+/** Whether a count stays so far below a `max-length` that it need not be current. It proves nothing else. */
+export const leavesAmpleRoom = (count: Count, maxLength: number): boolean =>
+  count !== 'unknown' && maxLength - count >= Math.max(maxLength / 2, minAmpleRoom)
+
+/** Whether a queue has no limit in bytes, and would still have ample room after `messages` more, by its last count. */
+export function hasAmpleRoom(state: VhostState, name: string, messages: number): boolean {
+  const total = sumOf([state.lastCount(name), messages])
+  return state
+    .possibleRetentions(name)
+    .every(
+      (each) => !Number.isFinite(each.limit('max-length-bytes')) && leavesAmpleRoom(total, each.limit('max-length')),
+    )
+}
+
 /** Returns a hazard for each length limit that a volume may exceed, whatever the `overflow` setting. */
-export function findOverflows(retention: Retention, {messages, bytes}: Volume): Hazard[] {
+export function findOverflows(retention: Retention, {messages, bytes, estimate = 'unknown'}: Volume): Hazard[] {
   const mayExceed = (count: Count, limit: number) => (count === 'unknown' ? Number.isFinite(limit) : count > limit)
   const [maxLength, maxBytes] = [retention.limit('max-length'), retention.limit('max-length-bytes')]
   const hazards: Hazard[] = []
-  if (mayExceed(messages, maxLength)) {
+  if (mayExceed(messages, maxLength) && !leavesAmpleRoom(estimate, maxLength)) {
     const excess = sumOf([messages, -maxLength])
     const effect = excess === 'unknown' ? ', and may get more than that' : ` and would drop ${excess} of ${messages}`
     const detail = `keeps at most ${pluralize(maxLength, 'message')}${effect}`
@@ -125,16 +142,17 @@ export function findOverflows(retention: Retention, {messages, bytes}: Volume): 
 const metadataBytes = 4096
 
 /** Adds an estimate for properties and headers, `metadataBytes` per message, to the total size of message bodies. */
-export const withMetadata = ({messages, bytes}: Volume): Volume => ({
-  messages,
-  bytes: messages === 'unknown' ? 'unknown' : sumOf([bytes, messages * metadataBytes]),
+export const withMetadata = (volume: Volume): Volume => ({
+  ...volume,
+  bytes: volume.messages === 'unknown' ? 'unknown' : sumOf([volume.bytes, volume.messages * metadataBytes]),
 })
 
 /** Returns the message count and total bytes that a queue would have after receiving one more message of average size. */
-export const withNextMessage = ({messages, bytes}: Volume): Volume => ({
-  messages: sumOf([messages, 1]),
-  bytes: messages === 'unknown' || bytes === 'unknown' ? 'unknown' : bytes + (messages > 0 ? bytes / messages : 1),
-})
+export function withNextMessage(volume: Volume): Volume {
+  const {messages, bytes} = volume
+  const size = messages === 'unknown' || bytes === 'unknown' ? 'unknown' : messages > 0 ? bytes / messages : 1
+  return sumVolumes([volume, {messages: 1, bytes: size}])
+}
 
 /**
  * Whether one more message of average size is known to fit, judging by the last known length of the queue.

@@ -9,9 +9,9 @@ import {groupBy} from '../../lib/collections.js'
 import {ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {maxOf} from '../../lib/numbers.js'
-import {type Count, countOf, describeOutage, isAvailable} from '../../model/queue_counts.js'
+import {type Count, countOf, describeOutage, isAvailable, sumOf} from '../../model/queue_counts.js'
 import type {Retention} from '../../model/retention.js'
-import {type Expiry, findArrivalRisks, type Incoming} from '../../model/risks/arrivals.js'
+import {type Expiry, findArrivalRisks, type Incoming, leavesAmpleRoom} from '../../model/risks/arrivals.js'
 import {dependsOnBacklog} from '../../model/risks/exemptions.js'
 import type {Risk} from '../../model/risks/risk.js'
 import {deletesBuffer, findLinkRisks} from '../../model/risks/routes.js'
@@ -21,6 +21,7 @@ import {
   fetchFreshDepth,
   fetchMessageBytes,
   fetchVolumes,
+  type QueueDepth,
   quorumRefreshMs,
   type ResourceRef,
   type VolumeRequest,
@@ -32,7 +33,8 @@ const fullQueueCauses: readonly Risk['cause'][] = ['displacement', 'rejection', 
 
 /**
  * Calls `findRisks`, measures any unknown count or size that a length limit makes relevant, and calls it again.
- * Measuring takes about 5 seconds for the counts of quorum queues, and 10 seconds for sizes.
+ * Measuring takes about 5 seconds for the counts of quorum queues, and 10 seconds for sizes. A count that
+ * `leavesAmpleRoom` is not measured.
  *
  * @param since the `clock.now()` time after which counts and sizes must have been refreshed
  */
@@ -127,6 +129,7 @@ function listOpenVolumes(state: VhostState, risks: readonly Risk[]): VolumeReque
   const open = risks.flatMap((risk) => {
     const {cause, name, displaced = []} = risk
     if (!cause.startsWith('max-length') && !fullQueueCauses.includes(cause) && displaced.length === 0) return []
+    if (cause === 'max-length' && risk.isBelowLimit) return []
     const field = dependsOnSize(state, risk) ? 'bytes' : 'messages'
     return [name, ...displaced]
       .filter((each) => isMeasurable(state.findQueue(each)) && state.volume(each)[field] === 'unknown')
@@ -235,24 +238,32 @@ export async function fetchUpstreamRisks(
   return risks
 }
 
+interface CapacityOptions {
+  lossyQueues?: readonly string[]
+  since?: number | undefined
+  arriving?: Count
+}
+
 /**
  * Returns how many more messages fit into every receiver before one rejects publishes at its `max-length`, or
  * `Infinity`. A shovel requeues rejected messages, and a quorum queue drops them at its delivery limit.
  *
  * @param lossyQueues the receivers whose `max-length` counts even with `drop-head`
  * @param since the `clock.now()` time after which the counts must have been refreshed
+ * @param arriving the most messages that the caller will send. If they leave ample room, the last count is used.
  */
 export async function fetchMinCapacity(
   client: HttpClient,
   state: VhostState,
   receivers: readonly string[],
-  {lossyQueues = [], since}: {lossyQueues?: readonly string[]; since?: number | undefined} = {},
+  {lossyQueues = [], since, arriving = 'unknown'}: CapacityOptions = {},
 ): Promise<number> {
   const capacities = receivers.map(async (name) => {
     const retentions = state.possibleRetentions(name).filter((each) => !each.dropsOldest || lossyQueues.includes(name))
     const limit = Math.min(...retentions.map((each) => each.limit('max-length')))
     if (!Number.isFinite(limit)) return limit
-    const {messages} = await fetchFreshDepth(client, {vhost: state.facts.vhost, name}, undefined, since)
+    const isAmple = (depth: QueueDepth) => leavesAmpleRoom(sumOf([depth.messages, arriving]), limit)
+    const {messages} = await fetchFreshDepth(client, {vhost: state.facts.vhost, name}, isAmple, since)
     return Math.max(0, limit - messages)
   })
   return Math.min(...(await Promise.all(capacities)))

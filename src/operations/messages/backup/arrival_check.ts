@@ -77,6 +77,8 @@ function sumIncoming(flows: readonly Flow[], queue: string): Incoming {
 
 /** Adds up the messages that a restore sends to each queue of a virtual host, and checks that the queues keep them. */
 export class ArrivalCheck {
+  /** The most messages that will be added, if that is known. A queue with ample room for them is not measured. */
+  total: number | undefined
   readonly #flows = new Map<string, Flow>()
   readonly #routes = new Map<string, Promise<Route>>()
   /** The routes that could overflow each dead-letter queue, by its name. */
@@ -152,7 +154,9 @@ export class ArrivalCheck {
   async #load(queue: string, routingKey?: string, backlog = unknownVolume): Promise<Route> {
     const current = await loadVhost(this.#client, this.#vhost, {queues: routingKey ? [queue, routingKey] : [queue]})
     const loaded = backlog.messages === 'unknown' ? current : current.withFacts({volumes: new Map([[queue, backlog]])})
-    const {state} = await measureRisks(this.#client, loaded, (each) => findRisks({queue, routingKey, state: each}))
+    const incoming: Volume = {messages: this.total ?? 'unknown', bytes: 'unknown'}
+    const findAll = (each: VhostState) => findRisks({queue, routingKey, state: each}, incoming)
+    const {state} = await measureRisks(this.#client, loaded, findAll)
     return {queue, routingKey, state}
   }
 }

@@ -85,10 +85,12 @@ export class MessageRestorer {
    *
    * @param target the queue to restore to; `undefined` for all that the message's own exchange and routing keys may
    *   reach
+   * @param total the number of messages in the whole restore, if it is known
    * @throws ToolError (2) if a receiving queue would lose messages
    */
-  async assertKept(target: string | undefined, message: messages.Message): Promise<void> {
+  async assertKept(target: string | undefined, message: messages.Message, total?: number): Promise<void> {
     if (this.#isLossAllowed) return
+    this.#arrivals.total = total
     await this.#checkLock.run(async () => {
       await this.#assertReceiversKeep(target, message)
       this.#unconfirmed.set(message, target)
