@@ -43,7 +43,8 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
   static override exits = {
     differs:
       'Nothing was moved, because messages may be lost or altered, --header names a property, or --rate is unsafe',
-    partial: 'Some messages were not moved, none matches --header, or the broker or its shovel failed during the move',
+    partial:
+      'Some messages were not moved, none has a header that --header names, or the broker or its shovel failed during the move',
   }
   static override verifyWith = 'list_queues'
   static override args = {
@@ -142,8 +143,8 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
       }
       const result = await move()
       const summary = await summarizeMove(client, {result, source, cancellation, destination})
-      const isMismatch = filter !== undefined && ready > 0 && result.total === 0
-      const shortfall = summary && findShortfall(source, backlog, isMismatch)
+      const idleFilter = ready > 0 && result.total === 0 ? filter : undefined
+      const shortfall = summary && (await findShortfall(source, backlog, idleFilter))
       if (shortfall)
         throw new ToolError(`${summary}, ${result.moved > 0 ? 'but' : 'because'} ${shortfall.message}`, 'partial')
       return summary

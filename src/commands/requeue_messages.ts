@@ -40,7 +40,7 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
     differs:
       'Nothing was moved, because a queue of origin was not confirmed, a queue may drop messages, or --rate is unsafe',
     partial:
-      'Some messages have no confirmed origin or were not moved, none matches --header, or the broker or its shovel failed during the move',
+      'Some messages have no confirmed origin or were not moved, none has a header that --header names, or the broker or its shovel failed during the move',
   }
   static override verifyWith = 'list_queues'
   static override args = {queue: Args.string({required: true, description: 'Dead-letter queue or error queue'})}
@@ -96,7 +96,7 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
     })
   }
 
-  /** Returns an error if wanted messages remain in `source`, or if --header selects none. */
+  /** Returns an error if wanted messages remain in `source`, or if --header names a header that none has. */
   async #requeue(source: MoveSource) {
     const {count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed, yes} = this.flags
     const filter = this.#filter
@@ -117,7 +117,7 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
       if (!result.wasDisrupted) await this.printer.printResult(formatRequeueResult(source, outcome, isLimited))
       if ((await summarizeMove(client, {result, source, cancellation})) === undefined) return undefined
       if (unmatched > 0) return createRemainderError(client, source, outcome)
-      return findShortfall(source, backlog, filter !== undefined && total > 0 && requeued.size === 0)
+      return findShortfall(source, backlog, total > 0 && requeued.size === 0 ? filter : undefined)
     })
   }
 

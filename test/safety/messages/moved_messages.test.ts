@@ -91,7 +91,7 @@ describe.concurrent.each(['classic', 'quorum'])('messages in a %s queue', {timeo
     const move = (filter: string) => rmqctl('move_messages', 'jobs', 'parked', '--header', filter)
     expect(await move('message_id=m7')).toMatchObject({exitCode: 2, stderr: expect.stringContaining('is a property')})
     expect(await isolatedVhost.namesOf('exchanges')).not.toContain('jobs.rmqctl')
-    expect(await move('type=Sms')).toMatchObject({exitCode: 3, stderr: expect.stringContaining('no message in')})
+    expect(await move('type=Sms')).toMatchObject({exitCode: 0, stdout: '0 messages moved\n', stderr: ''})
     expect(await move('type=Mail')).toMatchObject({exitCode: 0})
     expect(await drainQueue(broker, vhost, 'parked')).toHaveLength(tooManyToRead)
   })

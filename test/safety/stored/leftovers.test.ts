@@ -104,17 +104,16 @@ describe.concurrent('what a killed run of format version 1 has left', () => {
   })
 
   it.for([
-    {shovel: 'was never declared', isDeclared: false, exitCode: 0, getNode: () => blue},
-    // No message is left that matches --header.
-    {shovel: 'has outlived it', isDeclared: true, exitCode: 3, getNode: () => green},
-  ])('a move whose shovel $shovel is finished', async ({isDeclared, exitCode, getNode}) => {
+    {shovel: 'was never declared', isDeclared: false, getNode: () => blue},
+    {shovel: 'has outlived it', isDeclared: true, getNode: () => green},
+  ])('a move whose shovel $shovel is finished', async ({isDeclared, getNode}) => {
     const [node, leftovers] = [getNode(), readLeftovers('move')]
     const {inFlight: _, ...withoutShovel} = leftovers
     await restore(node, isDeclared ? leftovers : withoutShovel)
 
     const args = ['move_messages', '-p', 'move', '--header', 'region=eu', 'parked', 'invoices']
     expect(await runRmqctlInNewProcess(node, args, asRmqctl)).toMatchObject({
-      exitCode,
+      exitCode: 0,
       stderr: expect.stringContaining(`returned ${isDeclared ? 3 : 6} undelivered messages`),
     })
     expect(await takeIds(node, 'move', 'invoices')).toEqual([1, 3, 5])

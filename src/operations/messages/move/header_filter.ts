@@ -54,6 +54,12 @@ export async function assertSelectsHeaders(filter: HeaderFilter, {fetchSample}: 
   }
 }
 
+/** Returns a name in a filter that no message of the sample has as a header, and that is therefore probably mistyped. */
+export async function findUnknownHeader(filter: HeaderFilter, {fetchSample}: Backlog): Promise<string | undefined> {
+  const headers = (await fetchSample()).messages.map((message) => getProperties(message).headers ?? {})
+  return filter.keys().find((name) => !headers.some((each) => Object.hasOwn(each, name)))
+}
+
 /** Counts the matches among the `total` messages of a move, or returns `undefined` if the sample cannot have them all. */
 export async function countSelected(
   filter: HeaderFilter,

@@ -5,6 +5,7 @@ import {describeMessages} from '../../../model/queue_counts.js'
 import {fetchCountIfKnown, type ResourceRef} from '../../state/counts.js'
 import {type Backlog, describeMissed} from './backlog.js'
 import type {Cancellation} from './cancellation.js'
+import {findUnknownHeader, type HeaderFilter} from './header_filter.js'
 import type {MoveResult} from './route.js'
 
 interface MoveReport {
@@ -48,13 +49,19 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
 /**
  * Returns the error (3) of a move that has ended normally, but without all the messages that were asked for.
  *
- * @param isMismatch whether the source had messages, and --header has selected none
+ * @param idleFilter the filter of --header, if the source had messages and it has selected none
  */
-export function findShortfall(source: ResourceRef, backlog: Backlog, isMismatch: boolean): ToolError | undefined {
+export async function findShortfall(
+  source: ResourceRef,
+  backlog: Backlog,
+  idleFilter: HeaderFilter | undefined,
+): Promise<ToolError | undefined> {
   const missed = describeMissed(backlog)
   if (missed) return new ToolError(missed, 'partial')
-  const mismatch = `no message in '${source.name}' matches --header. Names and values must match exactly.`
-  return isMismatch ? new ToolError(mismatch, 'partial') : undefined
+  const name = idleFilter && (await findUnknownHeader(idleFilter, backlog))
+  if (name === undefined) return undefined
+  const mismatch = `no message in '${source.name}' matches --header, and a peek shows none with a header '${name}'. Names must match exactly.`
+  return new ToolError(mismatch, 'partial')
 }
 
 /** The number of moved messages is unknown after a failure, so the error gives the current lengths instead. */

@@ -53,8 +53,8 @@ describe.each(['classic', 'quorum'])('move_messages --header from a %s queue', (
     expect([contents()[1], broker.leftovers]).toEqual([moved, []])
   })
 
-  it('exits with 3 if nothing matches, and republishes nothing that a peek has shown', async () => {
-    expect(await move('b', '--header', 'task=typo')).toMatchObject({
+  it('exits with 3 for a mistyped name, and republishes nothing that a peek has shown', async () => {
+    expect(await move('b', '--header', 'typo=pdf')).toMatchObject({
       exitCode: 3,
       stderr: expect.stringContaining("0 messages moved, because no message in 'a' matches"),
     })
@@ -78,6 +78,14 @@ describe.each(['classic', 'quorum'])('move_messages --header from a %s queue', (
       fill(count)
       expect(await select('task=typo')).toMatchObject({exitCode})
       expect(broker.getPayloads('a')).toHaveLength(count)
+    })
+
+    it.each([3, 1001])('with %i messages that have the header, but another value, exits with 0', async (count) => {
+      fill(count, {headers: {task: 'mail'}})
+      expect(await select('task=pdf')).toMatchObject({exitCode: 0, stderr: ''})
+      const stderr = expect.stringContaining("a header 'tsak'")
+      expect(await select('task=mail', '--header', 'tsak=pdf')).toMatchObject({exitCode: 3, stderr})
+      expect([broker.getPayloads('a')?.length, broker.leftovers]).toEqual([count, []])
     })
 
     it('refuses the name of a property before any change', async () => {
