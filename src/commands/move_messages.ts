@@ -19,7 +19,7 @@ import {moveRequirements, sortingRequirements} from '../operations/messages/move
 import {planPace} from '../operations/messages/move/pacer.js'
 import {findShortfall, summarizeMove} from '../operations/messages/move/result.js'
 import {fetchAvailableQueue, fetchMoveSource, type MoveSource} from '../operations/messages/move/source.js'
-import {moveToQueue} from '../operations/messages/move/to_queue.js'
+import {describeHeldBack, moveToQueue} from '../operations/messages/move/to_queue.js'
 import {assertKeepsAmqp10Messages} from '../operations/state/amqp10.js'
 import type {ResourceRef} from '../operations/state/counts.js'
 import {withLocalUriTag} from '../operations/state/link_uris.js'
@@ -143,6 +143,8 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
       }
       const result = await move()
       const summary = await summarizeMove(client, {result, source, cancellation, destination})
+      const heldBack = summary && describeHeldBack(source, destination, result)
+      if (heldBack) throw new ToolError(`${summary}, but ${heldBack}`, 'partial')
       const idleFilter = ready > 0 && result.total === 0 ? filter : undefined
       const shortfall = summary && (await findShortfall(source, backlog, idleFilter))
       if (shortfall)

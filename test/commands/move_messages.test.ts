@@ -470,14 +470,11 @@ describe('the routing key of a moved message', () => {
       expect(await run('move_messages', 'a', 'b', '--allow-data-loss')).toMatchObject({exitCode: 0})
     })
 
-    it.each([
-      [30, 0],
-      [1001, 2],
-    ])('is inferred from the bindings only if %i messages are too many to read', async (count, exitCode) => {
+    it.each([30, 1001])('is not inferred for %i messages from a binding that has delivered none', async (count) => {
       fill(count, args)
       bindDeadLetters('paid')
       broker.bind('events', 'a', 'cancelled')
-      expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode})
+      expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
     })
 
     it('does not prevent the return of a long queue that was parked', async () => {
@@ -489,9 +486,9 @@ describe('the routing key of a moved message', () => {
   })
 
   it.each([
-    ['paid', 2],
-    ['a', 0],
-  ])('is taken for the name of a source that a peek could harm, with a route for %s', async (key, exitCode) => {
+    ['paid', 0],
+    ['a', 3],
+  ])('is left to the broker if a peek could harm the source, with a route for %s', async (key, exitCode) => {
     fill(1, {...unreadable, 'x-delivery-limit': 0})
     bindDeadLetters(key)
     expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode})
@@ -525,10 +522,10 @@ describe('the routing key of a moved message', () => {
   })
 
   it.each<[string, () => unknown, string[], RegExp, number]>([
-    ['the name of the source', () => bindDeadLetters('b'), [], /dry run.*key 'a'.*--routing-key '?b/, 0],
-    ['the key of a binding', () => [bindDeadLetters('a'), broker.bind('events', 'a', 'paid')], [], /key 'paid'/, 0],
+    ['the name of the source', () => bindDeadLetters('b'), [], /dry run.*their keys.*--routing-key '?b/, 0],
+    ['the key of a binding', () => [bindDeadLetters('a'), broker.bind('events', 'a', 'paid')], [], /their keys/, 0],
     ['the new key', () => bindDeadLetters('a'), ['--routing-key', 'typo'], /key 'typo'/, 2],
-  ])('is named by a dry run if dead letters have no route for %s', async (_, arrange, options, text, exitCode) => {
+  ])('is doubted by a dry run if dead letters have no route for %s', async (_, arrange, options, text, exitCode) => {
     arrange()
     const stderr = expect.stringMatching(text)
     expect(await run('move_messages', 'a', 'b', '--dry-run', ...options)).toMatchObject({exitCode, stderr})

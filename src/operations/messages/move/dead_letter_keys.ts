@@ -1,27 +1,24 @@
-import * as bindings from '../../../client/api/bindings/index.js'
 import {fetchRouting} from '../../../client/api/bindings/topology.js'
-import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {groupBy} from '../../../lib/collections.js'
 import {InvalidName, ignoreError} from '../../../lib/errors.js'
-import {mapConcurrently} from '../../../lib/parallel.js'
 import {shellQuote} from '../../../lib/shell_quote.js'
 import {type Messages, toBoundMessages} from '../../../model/binding_match.js'
-import {listLastingNames} from '../../../model/lasting_exchanges.js'
+import type {Route} from '../../../model/routing.js'
 import type {VhostState} from '../../../model/vhost_state.js'
-import type {ResourceRef} from '../../state/counts.js'
 import {dataLossError} from './errors.js'
-import {selectMessages} from './header_filter.js'
+import {type HeaderFilter, selectMessages} from './header_filter.js'
+import type {FindLoss} from './lookahead.js'
 import type {MoveRequest} from './request.js'
 import {refuseUnread, type Sample} from './sample.js'
 
-/** A queue and its dead-letter exchange, which may route or drop a dead letter depending on its routing key. */
-interface KeyedRoute {
+/** A queue's dead-letter exchange, which may route or drop a dead letter depending on its routing key. */
+export interface DeadLetterKeys {
   queue: string
   exchange: string
-  targets: ReadonlySet<string>
-  isRouted: (messages: Messages) => Promise<boolean>
+  isRouted: (routingKey: string) => Promise<boolean>
+  /** Lists those of `keys`, and of the keys and patterns of the bindings on the route, that are certain to be routed. */
+  listRouted: (keys: readonly string[]) => Promise<Messages[]>
   /**
    * Whether a named dead-letter exchange routes the name of `queue`, which then probably expects messages from the
    * default exchange.
@@ -30,72 +27,87 @@ interface KeyedRoute {
 }
 
 /**
- * Checks that the dead-letter exchange of the destination routes the keys of the moved messages, unless the queue has a
- * `dead-letter-routing-key`. The keys of messages beyond the sample are inferred from the bindings of the source.
+ * Checks that the dead-letter exchange of the destination routes the keys in the sample, or the one that replaces them.
  *
- * @throws ToolError (2) if it may not
+ * @returns the route, if messages beyond the sample may have a key that it drops
+ * @throws ToolError (2) if it drops one of the known keys
  * @see https://www.rabbitmq.com/docs/dlx#routing
  */
-export async function assertDeadLettersRouted(
+export async function checkDeadLetterKeys(
   client: HttpClient,
   state: VhostState,
   queue: string,
-  {source, backlog, filter, routingKey}: MoveRequest,
-): Promise<void> {
-  const route = await fetchKeyedRoute(client, state, queue)
-  if (!route) return
+  {backlog, filter, routingKey}: MoveRequest,
+): Promise<DeadLetterKeys | undefined> {
+  const route = await fetchDeadLetterKeys(client, state, queue)
+  if (!route) return undefined
   const sample = routingKey === undefined ? await backlog.fetchSample() : undefined
-  const keys = sample ? selectMessages(sample.messages, filter).map((each) => each.routing_key) : [routingKey]
-  for (const key of new Set(keys))
-    if (!(await route.isRouted({routingKey: key}))) throw dataLossError(describeLoss(route, 'would', key))
-
-  // The messages in the destination's own dead-letter queue have probably taken this route before.
-  const isDeadLetterQueue = source.vhost === state.facts.vhost && route.targets.has(source.name)
-  if (!sample || sample.isComplete || isDeadLetterQueue) return
-  for (const messages of await inferKeys(client, source, route, sample))
-    if (!(await route.isRouted(messages)))
-      return refuseUnread(client, sample, describeLoss(route, 'may', messages.routingKey))
+  const reason = await findKeyLoss(route, sample ? listKeys(sample, filter) : [routingKey as string])
+  if (reason !== undefined) throw dataLossError(reason)
+  if (sample?.isDryRun) refuseUnread(client, sample, describeKeyLoss(route))
+  return sample && !sample.isComplete && !sample.isDryRun ? route : undefined
 }
 
-async function inferKeys(client: HttpClient, source: ResourceRef, route: KeyedRoute, sample: Sample) {
-  const bound = await listBoundMessages(client, source)
-  // No binding shows the messages from the default exchange, so they are assumed only if none could be read.
-  const assumesName = sample.messages.length === 0 && (bound.length === 0 || route.isKeyedByName)
-  return assumesName ? [...bound, {routingKey: source.name}] : bound
+/** Lists the distinct routing keys of the messages in a sample that a filter selects. */
+export const listKeys = ({messages}: Pick<Sample, 'messages'>, filter: HeaderFilter | undefined): string[] => [
+  ...new Set(selectMessages(messages, filter).map((message) => message.routing_key)),
+]
+
+/** Returns the check of a `Lookahead`. A move that starts with unreadable messages lets the broker sort them. */
+export function toKeyCheck(route: DeadLetterKeys, {filter}: MoveRequest): FindLoss {
+  const unreadable = 'the API cannot show the routing keys of some. Run the command again'
+  return async (messages) => (messages ? findKeyLoss(route, listKeys({messages}, filter)) : unreadable)
 }
 
-function describeLoss({queue, exchange, isKeyedByName}: KeyedRoute, verb: 'would' | 'may', key?: string): string {
+async function findKeyLoss(route: DeadLetterKeys, keys: readonly string[]): Promise<string | undefined> {
+  for (const key of keys) if (!(await route.isRouted(key))) return describeKeyLoss(route, key)
+  return undefined
+}
+
+/** Says that the queue would lose messages with `key`, or may lose some whose keys are unknown, and names the cure. */
+export function describeKeyLoss({queue, exchange, isKeyedByName}: DeadLetterKeys, key?: string): string {
   const router = exchange === '' ? 'the default exchange' : `'${exchange}'`
-  const keys = key === undefined ? `every key that they can have` : `the key '${key}'`
+  const [verb, cause] =
+    key === undefined ? ['may', 'may not route their keys'] : ['would', `does not route the key '${key}'`]
   const cure = isKeyedByName ? shellQuote(queue) : 'with a key that it routes'
-  return `'${queue}' ${verb} lose rejected or expired messages, because ${router} does not route ${keys}. Add --routing-key ${cure}`
+  return `'${queue}' ${verb} lose rejected or expired messages, because ${router} ${cause}. Add --routing-key ${cure}`
 }
 
-async function fetchKeyedRoute(client: HttpClient, state: VhostState, queue: string): Promise<KeyedRoute | undefined> {
-  const {vhost} = state.facts
+/** Returns `undefined` if the routing key of a message does not decide whether the queue can dead-letter it. */
+async function fetchDeadLetterKeys(
+  client: HttpClient,
+  state: VhostState,
+  queue: string,
+): Promise<DeadLetterKeys | undefined> {
   const {deadLetterExchange: exchange, deadLetterKey} = state.retention(queue)
   if (exchange === undefined || deadLetterKey !== undefined) return undefined
-  const routing = await fetchRouting(client, vhost, exchange)
+  if (exchange === '') return toDefaultExchangeKeys(client, state.facts.vhost, queue)
+  const routing = await fetchRouting(client, state.facts.vhost, exchange)
   const types = routing.findReachableExchanges(exchange).map((name) => routing.findExchange(name)?.type)
-  if (exchange !== '' && !types.includes('direct') && !types.includes('topic')) return undefined
-  const isRouted = async (messages: Messages) => {
-    if (exchange !== '') return routing.reachesQueue(exchange, messages) === 'certainly'
-    return (await queues.exists(client, vhost, messages.routingKey ?? '').catch(ignoreError(InvalidName))) === true
+  const routes = (messages: Messages) => routing.reachesQueue(exchange, messages) === 'certainly'
+  if (routes({}) || (!types.includes('direct') && !types.includes('topic'))) return undefined
+  const listBound = () => listBoundMessages(routing.trace(exchange), routing.findExchange(exchange)?.type)
+  return {
+    queue,
+    exchange,
+    isRouted: async (routingKey) => routes({routingKey}),
+    listRouted: async (keys) => [...keys.map((routingKey) => ({routingKey})), ...listBound()].filter(routes),
+    isKeyedByName: routes({routingKey: queue}),
   }
-  const isKeyedByName = exchange !== '' && (await isRouted({routingKey: queue}))
-  return {queue, exchange, targets: routing.findReachableQueues(exchange), isRouted, isKeyedByName}
 }
 
-/** Skips the lasting exchange, whose binding says nothing about the keys of the messages that were moved to the queue. */
-async function listBoundMessages(client: HttpClient, source: ResourceRef): Promise<Messages[]> {
-  const attached = await bindings.listAttached(client, {...source, kind: 'queue'})
-  const own = attached.filter((binding) => !listLastingNames(source.name).includes(binding.source))
-  const bound = await mapConcurrently(
-    groupBy(own, (binding) => binding.source),
-    async ([name, group]) => {
-      const exchange = await exchanges.find(client, source.vhost, name).catch(ignoreError(InvalidName))
-      return group.map(({routing_key: key}) => toBoundMessages(exchange?.type, key))
-    },
-  )
-  return bound.flat()
-}
+const toDefaultExchangeKeys = (client: HttpClient, vhost: string, queue: string): DeadLetterKeys => ({
+  queue,
+  exchange: '',
+  isRouted: async (name) => (await queues.exists(client, vhost, name).catch(ignoreError(InvalidName))) === true,
+  listRouted: async () =>
+    (await queues.list(client, vhost, ['name'], {source: 'metadata'})).map(({name}) => ({routingKey: name})),
+  isKeyedByName: false,
+})
+
+/** @param sourceType the type of the exchange at which `steps` start */
+const listBoundMessages = (steps: readonly Route[], sourceType: string | undefined): Messages[] =>
+  steps.flatMap(({binding, type, routes = []}) => [
+    ...(binding ? [toBoundMessages(sourceType, binding.routing_key)] : []),
+    ...listBoundMessages(routes, type),
+  ])

@@ -9,14 +9,15 @@ import type {ResourceRef} from '../../state/counts.js'
 import {loadVhost, type Needs} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
 import {warnOfDeniedConsumers} from '../lasting_exchange.js'
-import {assertDeadLettersRouted} from './dead_letter_keys.js'
+import {checkDeadLetterKeys, type DeadLetterKeys, toKeyCheck} from './dead_letter_keys.js'
 import {dataLossError} from './errors.js'
-import {listExpiries} from './expiry.js'
+import {type ExpiryRules, fetchExpiryRules, isExpiryLoss, listExpiries, mayExpire} from './expiry.js'
 import {smallestSelection} from './header_filter.js'
+import {type FindLoss, Lookahead} from './lookahead.js'
 import {assertSurvivesNodeFailure} from './node_failures.js'
 import type {MoveRequest} from './request.js'
 import {refuseUnread} from './sample.js'
-import {fetchAvailableQueue} from './source.js'
+import {fetchAvailableQueue, mayHaveConsumers, mayMissAcknowledgements} from './source.js'
 
 /** The checks of the destination queues, which a move repeats as it goes on. */
 export interface DestinationChecks {
@@ -30,7 +31,14 @@ export interface DestinationChecks {
   findLoss: (messages: number) => Promise<string | undefined>
 }
 
-export interface MoveDestination extends ResourceRef, DestinationChecks {
+/** How a move checks the messages beyond its sample. */
+interface LaterChecks {
+  lookahead?: Lookahead | undefined
+  /** Set if the broker must sort the messages by their routing keys. */
+  deadLetterKeys?: DeadLetterKeys | undefined
+}
+
+export interface MoveDestination extends ResourceRef, DestinationChecks, LaterChecks {
   /** Whether the queue may reject messages, which the shovel then requeues in the source. */
   mayReject: boolean
 }
@@ -51,22 +59,22 @@ export async function fetchMoveDestination(
   const initial = await loadVhost(client, vhost, toNeeds(name, [{routingKey}]))
   if (!initial.findQueue(name)) throw queues.notFoundError(vhost, name)
   const isChecked = total > 0 && !isLossAllowed
-  const expiries = isChecked ? await listExpiries(client, initial, name, request) : [{routingKey}]
+  const rules = isChecked ? await fetchExpiryRules(client, initial, name, request.source) : undefined
+  const expiries = rules ? listExpiries(rules, await backlog.fetchSample(), request) : [{routingKey}]
   const load = () => loadVhost(client, vhost, toNeeds(name, expiries))
   const isLoaded = expiries.every((each) => each.routingKey === routingKey && each.ttlMs === undefined)
   const state = isLoaded ? initial : await load()
   if (!state.findQueue(name)) throw queues.notFoundError(vhost, name)
-  const findRisk = (current: VhostState, messages: number, since: number) =>
-    findMoveRisk(client, current, name, {...request, total: messages, expiries}, since)
+  const findRisk = async (current: VhostState, messages: number, since: number) =>
+    (await listMoveRisks(client, current, name, {...request, total: messages, expiries}, since))[0]
   const risk = isLossAllowed ? undefined : await findRisk(state, total, backlog.since)
   if (risk) await refuse(client, state, risk, {...request, expiries})
-  if (isChecked) {
-    await assertSurvivesNodeFailure(client, request.source, queueRef)
-    await assertDeadLettersRouted(client, state, name, request)
-  }
+  if (isChecked) await assertSurvivesNodeFailure(client, request.source, queueRef)
+  const keys = isChecked ? await checkDeadLetterKeys(client, state, name, request) : undefined
   if (total > 0) await warnOfDeniedConsumers(client, queueRef)
   return {
     ...queueRef,
+    ...((rules || keys) && (await planLaterChecks(client, queueRef, request, {rules, keys}))),
     mayReject: mayReject(state, name),
     fetchCapacity: (since) => fetchMinCapacity(client, state, [name], {since}),
     async findLoss(messages) {
@@ -75,6 +83,42 @@ export async function fetchMoveDestination(
       const currentRisk = current.findQueue(name) && (await findRisk(current, messages, clock.now()))
       return currentRisk && describeRisk(currentRisk)
     },
+  }
+}
+
+/** Peeks before each chunk where that shows its messages, and otherwise leaves the routing keys to the broker. */
+async function planLaterChecks(
+  client: HttpClient,
+  queueRef: ResourceRef,
+  request: MoveRequest,
+  {rules, keys}: {rules: ExpiryRules | undefined; keys: DeadLetterKeys | undefined},
+): Promise<LaterChecks> {
+  const {source, backlog} = request
+  const {messages, isComplete, isDryRun} = await backlog.fetchSample()
+  if (isComplete || isDryRun) return {}
+  if (source.type !== 'classic' || (await mayMissAcknowledgements(client, source))) return {deadLetterKeys: keys}
+  // A consumer that takes peeked messages lets the shovel reach others.
+  const isSorted = keys && (messages.length === 0 || (await mayHaveConsumers(client, source)))
+  const findExpiry = rules && (await planExpiryCheck(client, queueRef, request, rules))
+  const findKey = keys && !isSorted ? toKeyCheck(keys, request) : undefined
+  const findLoss: FindLoss = async (peeked) => (await findExpiry?.(peeked)) ?? findKey?.(peeked)
+  const lookahead = (findExpiry ?? findKey) && new Lookahead(client, request, findLoss, messages.length)
+  return {lookahead, deadLetterKeys: isSorted ? keys : undefined}
+}
+
+/** Returns `undefined` if the queue would keep any message, however soon it expires. */
+async function planExpiryCheck(
+  client: HttpClient,
+  {vhost, name}: ResourceRef,
+  request: MoveRequest,
+  rules: ExpiryRules,
+): Promise<FindLoss | undefined> {
+  const state = await loadVhost(client, vhost, {queues: 'all', exchanges: 'all'})
+  if (!state.findQueue(name) || !mayExpire(state, name, rules, request)) return undefined
+  return async (messages = []) => {
+    const move = {...request, expiries: listExpiries(rules, {messages, isComplete: true}, request)}
+    const risk = (await listMoveRisks(client, state, name, move, request.backlog.since)).find(isExpiryLoss)
+    return risk && explainRisk(state, risk, move)
   }
 }
 
@@ -90,32 +134,35 @@ function toNeeds(name: string, expiries: readonly Expiry[]): Needs {
   return {queues: [name, ...expiries.flatMap(({routingKey}) => routingKey || [])]}
 }
 
-async function findMoveRisk(
+async function listMoveRisks(
   client: HttpClient,
   state: VhostState,
   name: string,
   {source, total, filter, selected, expiries}: CheckedMove,
   since: number,
-): Promise<Risk | undefined> {
+): Promise<Risk[]> {
   const volume = filter ? {...smallestSelection, messages: selected ?? 1} : {messages: total}
   const risks = await measureArrivalRisks(client, state, [name], {source, expiries, ...volume}, since)
-  return risks.find((risk) => !isExempt('move', risk))
+  return risks.filter((risk) => !isExempt('move', risk))
 }
 
-/** Refuses a move (2) for `risk`, and names the safe way if messages would expire. */
+/** Refuses a move (2) for `risk`. */
 async function refuse(client: HttpClient, state: VhostState, risk: Risk, request: CheckedMove): Promise<void> {
+  const reason = explainRisk(state, risk, request)
+  if (!dependsOnKeys(state, risk, request)) throw dataLossError(reason)
+  refuseUnread(client, await request.backlog.fetchSample(), reason)
+}
+
+/** Describes a risk, and names the safe way if messages would expire. */
+function explainRisk(state: VhostState, risk: Risk, request: CheckedMove): string {
   const reason = describeRisk(risk)
-  if (risk.cause !== 'message-ttl') throw dataLossError(reason)
+  if (risk.cause !== 'message-ttl') return reason
   const cycleQueue = findCycleQueue(state, risk.name, request.expiries)
   if (cycleQueue !== undefined)
-    throw dataLossError(
-      `'${risk.name}' would drop the messages as a dead-letter cycle, because they have expired in '${cycleQueue}' before. Move them there directly`,
-    )
-  if (request.routingKey === undefined && routesSomeKeys(state, risk.name)) {
-    const cure = 'Add --routing-key with a key that its dead-letter exchange routes'
-    return refuseUnread(client, await request.backlog.fetchSample(), `${reason}. ${cure}`)
-  }
-  throw dataLossError(`${reason}. Start its consumers first, or give it a dead-letter queue that keeps them`)
+    return `'${risk.name}' would drop the messages as a dead-letter cycle, because they have expired in '${cycleQueue}' before. Move them there directly`
+  return dependsOnKeys(state, risk, request)
+    ? `${reason}. Add --routing-key with a key that its dead-letter exchange routes`
+    : `${reason}. Start its consumers first, or give it a dead-letter queue that keeps them`
 }
 
 function findCycleQueue(state: VhostState, name: string, expiries: readonly Expiry[]): string | undefined {
@@ -128,7 +175,8 @@ function findCycleQueue(state: VhostState, name: string, expiries: readonly Expi
 }
 
 /** Whether the loss of a queue's expired messages depends on their routing keys. */
-function routesSomeKeys(state: VhostState, name: string): boolean {
+function dependsOnKeys(state: VhostState, {cause, name}: Risk, {routingKey}: MoveRequest): boolean {
+  if (cause !== 'message-ttl' || routingKey !== undefined) return false
   return state.possibleRetentions(name).some((retention) => {
     const {deadLetterExchange: exchange, deadLetterKey} = retention
     if (exchange === undefined || deadLetterKey !== undefined) return false

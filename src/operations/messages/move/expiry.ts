@@ -5,31 +5,48 @@ import {groupValues} from '../../../lib/collections.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {supports} from '../../../model/capabilities.js'
 import {readDeaths} from '../../../model/deaths.js'
-import type {Expiry} from '../../../model/risks/arrivals.js'
-import type {VhostState} from '../../../model/vhost_state.js'
+import {type Expiry, findArrivalRisks} from '../../../model/risks/arrivals.js'
+import {isExempt} from '../../../model/risks/exemptions.js'
+import type {Risk} from '../../../model/risks/risk.js'
+import {unknownVolume, type VhostState} from '../../../model/vhost_state.js'
 import {hasAmqp10Clients} from '../../state/amqp10.js'
 import {listPermanentRetentions} from './delivery_limit.js'
 import {selectMessages} from './header_filter.js'
 import type {MoveRequest} from './request.js'
+import type {Sample} from './sample.js'
 import {type MoveSource, mayHaveConsumers} from './source.js'
 
-/**
- * Lists the ways in which the moved messages would expire in `queue`, as far as the sample shows them. The result is never
- * empty. It peeks only if that can matter.
- */
-export async function listExpiries(
+/** What decides whether a moved message expires in its destination. */
+export interface ExpiryRules {
+  /** Whether its `expiration` counts. */
+  hasOwnTtl: boolean
+  /** Whether the destination is a delay queue. */
+  mayDelay: boolean
+  /** Whether the broker looks for a dead-letter cycle in its earlier deaths. */
+  readsDeaths: boolean
+}
+
+/** Returns `undefined` if all messages of `source` would expire alike in `queue`, so that they need no peek. */
+export async function fetchExpiryRules(
   client: HttpClient,
   state: VhostState,
   queue: string,
-  {source, backlog, filter, routingKey}: MoveRequest,
-): Promise<Expiry[]> {
-  const unread = {routingKey}
+  source: MoveSource,
+): Promise<ExpiryRules | undefined> {
   const hasOwnTtl = state.findQueue(queue)?.type !== 'stream' && (await savesExpiringMessages(client, source))
-  if (!hasOwnTtl && !state.mayDelay(queue)) return [unread]
-  const sample = await backlog.fetchSample()
+  if (!hasOwnTtl && !state.mayDelay(queue)) return undefined
   // A `local` shovel does not publish a message anew, and so keeps its history.
   const readsDeaths =
     !supports(state.facts.rules.version, 'ignoredDeathHeader') || (await hasAmqp10Clients(client, source.vhost))
+  return {hasOwnTtl, mayDelay: state.mayDelay(queue), readsDeaths}
+}
+
+/** Lists the ways in which the moved messages would expire, as far as the sample shows them. The result is never empty. */
+export function listExpiries(
+  {hasOwnTtl, mayDelay, readsDeaths}: ExpiryRules,
+  sample: Pick<Sample, 'messages' | 'isComplete'>,
+  {filter, routingKey}: MoveRequest,
+): Expiry[] {
   const expiries = selectMessages(sample.messages, filter).map((message) => {
     const {expiration, headers} = getProperties(message)
     return {
@@ -38,11 +55,25 @@ export async function listExpiries(
       cycleQueues: readsDeaths ? listCycleQueues(headers) : [],
     }
   })
-  const expiring = expiries.filter(({ttlMs}) => ttlMs !== undefined || state.mayDelay(queue))
+  const expiring = expiries.filter(({ttlMs}) => ttlMs !== undefined || mayDelay)
   const byTtl = expiring.toSorted(({ttlMs: a = Number.MAX_VALUE}, {ttlMs: b = Number.MAX_VALUE}) => a - b)
   const earliest = groupValues(byTtl, (each) => JSON.stringify([each.routingKey, each.cycleQueues])).map(([a]) => a)
-  return sample.isComplete && earliest.length > 0 ? earliest : [...earliest, unread]
+  return sample.isComplete && earliest.length > 0 ? earliest : [...earliest, {routingKey}]
 }
+
+/**
+ * Whether some message could be lost by expiring in `queue`, in the worst case.
+ *
+ * @param state the whole virtual host
+ */
+export function mayExpire(state: VhostState, queue: string, rules: ExpiryRules, {routingKey}: MoveRequest): boolean {
+  const cycleQueues = rules.readsDeaths ? state.queues.map(({name}) => name) : []
+  const incoming = {...unknownVolume, routingKey, ttlMs: rules.hasOwnTtl ? 0 : undefined, cycleQueues}
+  return findArrivalRisks(state, queue, incoming).some(isExpiryLoss)
+}
+
+/** Whether a risk is that of a TTL which a move does not accept. */
+export const isExpiryLoss = (risk: Risk): boolean => risk.cause === 'message-ttl' && !isExempt('move', risk)
 
 /** In a source without a consumer or a dead-letter exchange, messages with their own TTL would be dropped even sooner. */
 async function savesExpiringMessages(client: HttpClient, source: MoveSource): Promise<boolean> {

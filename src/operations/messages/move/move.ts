@@ -15,6 +15,7 @@ import {type Backlog, fetchSourceDepth} from './backlog.js'
 import {raiseDeliveryLimit, restoreDeliveryLimit} from './delivery_limit.js'
 import type {DestinationChecks, MoveDestination} from './destination.js'
 import {dataLossError, withRouteCleanup} from './errors.js'
+import type {Lookahead} from './lookahead.js'
 import type {MoveResult, ShovelOutcome, TemporaryRoute} from './route.js'
 import {IdleShovelError, moveChunk} from './shovel.js'
 import {type MoveSource, mayMissAcknowledgements} from './source.js'
@@ -41,6 +42,8 @@ export interface MoveOptions extends Pick<StagingOptions, 'filter' | 'pacer'> {
   queue?: MoveDestination
   /** Not set if the route checks each delivery itself. */
   checks?: DestinationChecks
+  /** Ends the move before a message that the destination would lose. */
+  lookahead?: Lookahead | undefined
   total: number
   /** The message counts of the source queue from `countBacklog`. They may be outdated when the first shovel starts. */
   backlog: Backlog
@@ -147,7 +150,8 @@ class Move {
 
   async run(): Promise<void> {
     const {result, options} = this
-    const {source, queue, backlog, route, signal} = options
+    const {source, queue, backlog, route, signal, lookahead} = options
+    if (lookahead && this.#mayHaveBeenOvertaken) lookahead.checkedCount = 0
     if (this.#mayHaveBeenOvertaken) await this.#checkDestination()
     else this.#capacity = await this.#fetchCapacity(backlog.since)
     await this.#moveChunks()
@@ -214,13 +218,14 @@ class Move {
   /**
    * Sizes the next chunk so that it fits into the destination, and waits until --rate allows it.
    *
-   * @returns `undefined` if the destination is full, or the wait was interrupted
+   * @returns `undefined` if the destination is full or would lose the next message, or if the wait was interrupted
    */
   async #planNextChunk(largest: Chunk): Promise<Chunk | undefined> {
-    const {route, pacer} = this.options
+    const {route, pacer, lookahead} = this.options
     const {moved, total} = this.result
     if (this.#capacity === 0 && moved > 0) this.#capacity = await this.#fetchCapacity()
-    const size = Math.min(largest.size, this.#capacity, total - moved)
+    const remaining = (await lookahead?.countSafe(this.result)) ?? total - moved
+    const size = Math.min(largest.size, this.#capacity, remaining)
     const chunk = {...largest, size, ...(!pacer?.isStaged && (await pacer?.next(route, size)))}
     return chunk.size === 0 ? undefined : chunk
   }

@@ -1,7 +1,11 @@
 import type {HttpClient} from '../../../client/http/client.js'
+import {pluralize} from '../../../lib/text.js'
 import type {Io} from '../../../output/io.js'
-import type {MoveDestination} from './destination.js'
+import type {ResourceRef} from '../../state/counts.js'
+import {describeKeyLoss, listKeys} from './dead_letter_keys.js'
+import type {DestinationChecks, MoveDestination} from './destination.js'
 import {withRouteCleanup} from './errors.js'
+import {KeyRoute} from './key_route.js'
 import {createResult, moveMessages} from './move.js'
 import type {MoveRequest} from './request.js'
 import {type MoveResult, TemporaryRoute} from './route.js'
@@ -10,32 +14,55 @@ import {toQueueTarget} from './staging_queues.js'
 
 interface QueueMove extends MoveRequest {
   destination: MoveDestination
+  checks?: DestinationChecks
   signal: AbortSignal
 }
 
+interface QueueMoveResult extends MoveResult {
+  /** The number of messages that have returned to the source, because the destination may not dead-letter their keys. */
+  unrouted?: number
+}
+
 /**
- * Moves messages to one queue: directly, or through a staging queue if --header selects them.
+ * Moves messages to one queue: directly, or through a staging queue if the broker must sort them.
  *
  * @throws ToolError as `moveMessages` and `StagedRoute.openToQueue` do
  */
-export async function moveToQueue(client: HttpClient, io: Io, move: QueueMove): Promise<MoveResult> {
+export async function moveToQueue(client: HttpClient, io: Io, move: QueueMove): Promise<QueueMoveResult> {
   const {source, destination, total, filter} = move
   if (total === 0) return createResult(0)
   if (filter || move.pacer?.isStaged) return moveSelected(client, io, move)
   const isFull = destination.mayReject && (await destination.fetchCapacity(move.backlog.since)) === 0
   if (isFull) return {...createResult(total), rejected: total}
   await move.pacer?.inspect(move.backlog.sampler)
+  if (destination.deadLetterKeys) return moveSelected(client, io, {...move, checks: destination})
   const route = await TemporaryRoute.toQueue(client, source, destination)
-  const options = {...move, route, queue: destination, checks: destination}
+  const options = {...move, route, queue: destination, checks: destination, lookahead: destination.lookahead}
   return withRouteCleanup(route, () => moveMessages(client, io, options))
 }
 
-async function moveSelected(client: HttpClient, io: Io, {routingKey, ...move}: QueueMove): Promise<MoveResult> {
-  const route = new StagedRoute(client, move.source, move)
+async function moveSelected(client: HttpClient, io: Io, {routingKey, ...move}: QueueMove): Promise<QueueMoveResult> {
+  const {source, backlog, filter} = move
+  const {deadLetterKeys, lookahead} = move.destination
+  const routed = await deadLetterKeys?.listRouted(listKeys(await backlog.fetchSample(), filter))
+  const route = routed ? new KeyRoute(client, source, {...move, routed}) : new StagedRoute(client, source, move)
   // Only the delivery replaces the routing key, so that the unselected messages keep theirs.
   await route.openToQueue({...toQueueTarget(move.destination), routingKey})
-  const sorted = await withRouteCleanup(route, () => moveMessages(client, io, {...move, route})).catch((error) => {
+  const options = {...move, route, lookahead}
+  const sorted = await withRouteCleanup(route, () => moveMessages(client, io, options)).catch((error) => {
     throw route.withDeliveries(error, 'moved')
   })
-  return route.recount(sorted)
+  return {...route.recount(sorted), unrouted: route.returned.unmatched}
+}
+
+/** Says why a move has left messages in the source that the destination would lose; `undefined` if it has left none. */
+export function describeHeldBack(
+  source: ResourceRef,
+  {lookahead, deadLetterKeys}: MoveDestination,
+  {unrouted = 0}: QueueMoveResult,
+): string | undefined {
+  const consent = 'To move them anyway, add --allow-data-loss.'
+  if (lookahead?.obstacle !== undefined) return `the rest remain in '${source.name}': ${lookahead.obstacle}. ${consent}`
+  if (!deadLetterKeys || unrouted === 0) return undefined
+  return `${pluralize(unrouted, 'remains', 'remain')} in '${source.name}': ${describeKeyLoss(deadLetterKeys)}. ${consent}`
 }
