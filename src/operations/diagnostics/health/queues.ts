@@ -111,6 +111,8 @@ export const redeliveryLoopRule = healthRule('redelivery-loop', 'stuck', (cluste
       // A monitoring tool that peeks at messages with basic.get requeues them too.
       severity: hasHadConsumer(queue) || hasBeenDrainedByPolling(queue) ? 'error' : 'warning',
       clients: cluster.findWorkers(queue),
+      // A look cannot see the message that a consumer holds.
+      command: ['trace_tail', '-p', queue.vhost, '--enable', `--delivered=${queue.name}`, '--count', '3'],
     }
   }),
 )

@@ -287,7 +287,11 @@ describe('the rules of doctor', () => {
       ack_details: samples(...acknowledged),
     }
     const findings = find({queues: [queue('a', {messages: 1, consumers: 1, message_stats})]})
-    expect(findings).toMatchObject(isLoop ? [{rule: 'redelivery-loop', severity: 'error'}] : [])
+    expect(findings).toMatchObject(
+      isLoop
+        ? [{rule: 'redelivery-loop', severity: 'error', command: expect.arrayContaining(['trace_tail', '--enable'])}]
+        : [],
+    )
     expect(find({queues: [queue('a', {messages: 0, consumers: 1, message_stats})]})).toEqual([])
     const moved = queue('a', {messages: 1, consumers: 1, message_stats})
     const exchanges = [{vhost: moved.vhost, name: generateMoveName(moved), type: 'fanout', arguments: {}}]
