@@ -51,6 +51,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/faults/interrupted_requests': ['4.2.5'],
   'safety/faults/lost_responses': ['4.2.5'],
   'safety/faults/rate_limits': ['3.13.7', '4.2.5'],
+  'safety/messages/attempts': ['3.13.7', '4.2.5', '4.3'],
   'safety/messages/backups': ['3.10.8', '3.13.7', '4.2.5', '4.3'],
   'safety/messages/delayed_retry': ['4.3'],
   'safety/messages/error_queues': ['3.10.8', '4.2.5'],

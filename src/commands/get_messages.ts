@@ -2,10 +2,11 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
+import {MessageOutput} from '../cli/views/message_output.js'
 import {formatMessageSummary} from '../cli/views/message_summary.js'
-import {concatPayloads, formatMessage, toMessageRow, truncatePayload, warnOfRequeues} from '../cli/views/messages.js'
+import {truncatePayload, warnOfRequeues} from '../cli/views/messages.js'
 import {countCutOff} from '../client/api/messages/fetch_limits.js'
-import type * as messages from '../client/api/messages/index.js'
+import type {ReceivedMessage} from '../client/api/messages/index.js'
 import {createNullHeaderWarner} from '../client/api/messages/losses.js'
 import * as queues from '../client/api/queues/index.js'
 import {assertSupported} from '../client/api/versions.js'
@@ -20,15 +21,21 @@ import {BackupFile} from '../operations/messages/backup/backup_file.js'
 import {createLossError} from '../operations/messages/backup/exceeded_messages.js'
 import {lookAtMessages} from '../operations/messages/backup/look.js'
 import {assertHarmless, type Cap, createRefusal, findCap} from '../operations/messages/backup/read_checks.js'
-import {assertExactCopy, assertNoneCutOff, assertNoneDelayed} from '../operations/messages/backup/result_checks.js'
+import {
+  assertExactCopy,
+  assertNoneCutOff,
+  assertNoneDelayed,
+  assertSingle,
+} from '../operations/messages/backup/result_checks.js'
 import {describeDeadLettering} from '../operations/messages/move/delivery_limit.js'
 import {Origins} from '../operations/messages/move/origins.js'
 import {distinctiveBytes} from '../operations/messages/move/sample.js'
 import {findPeekDelay, type Peek, type PeekPlan, planPeek, withPeeks} from '../operations/messages/peek.js'
 import {loadVhost} from '../operations/state/load.js'
 import {assertDeadLettersArrive} from '../operations/state/risks.js'
-import {fromJson} from '../output/columns.js'
 import {assertUnbuffered} from '../output/delivery.js'
+
+type Mode = 'look' | 'summary' | 'remove' | 'reject'
 
 /** How many messages to fetch, and how to requeue them without exceeding the queue's delivery limit. */
 interface Reading {
@@ -40,6 +47,14 @@ interface Reading {
   cap: Cap | undefined
 }
 
+const countOrAll = Flags.custom<number>({
+  async parse(text) {
+    if (text === 'all') return Number.POSITIVE_INFINITY
+    if (!/^\d+$/.test(text) || Number(text) < 1) throw new Error("expected a positive integer or 'all'")
+    return Number(text)
+  },
+})
+
 export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override isExtension = true
   static override summary = 'Inspect messages in a queue, or back them up'
@@ -50,7 +65,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --count 5 invoices.failed',
     '<%= config.bin %> <%= command.id %> --vhost orders --summary invoices.failed',
-    '<%= config.bin %> <%= command.id %> --remove --count 1000 --output-file backup.jsonl invoices',
+    '<%= config.bin %> <%= command.id %> --remove --count all --output-file backup.jsonl invoices',
   ]
   static override section = 'Messages'
   static override guides = ['consumers']
@@ -58,7 +73,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     'the management tag and permission to read the queue; for some quorum queues, also to publish'
   static override exits = {
     differs:
-      'Refused, because the queue would be reordered or blocked, could lose messages, or has consumers or AMQP 1.0 clients during a backup',
+      'Refused, because the queue would be reordered or blocked, could lose messages or yield others than the first, a file without --count would omit some, or a backup meets consumers or AMQP 1.0 clients',
     partial:
       'A message has left the queue at its delivery limit, the head of the queue has changed during a removal, the broker has cut its reply short, delayed messages remain, or the file cannot restore a message exactly',
   }
@@ -66,11 +81,10 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override args = {queue: Args.string({required: true, description: 'Name of the queue to read'})}
   static override flags = {
     ...vhost,
-    count: Flags.integer({
-      min: 1,
+    count: countOrAll({
       default: 1,
       helpValue: '<count>',
-      summary: 'Maximum number of messages (default: 1; with --summary, as many as is safe)',
+      summary: "Maximum number of messages, or 'all' that are ready (default: 1; with --summary, as many as is safe)",
     }),
     remove: Flags.boolean({exclusive: ['reject'], summary: 'Remove the messages from the queue after printing them'}),
     reject: Flags.boolean({
@@ -102,9 +116,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override defaultFormatter = 'table' as const
   static override effect = 'write' as const
 
-  readonly #warnOfNulls = createNullHeaderWarner((warning) => this.warn(warning))
-  #printedCount = 0
-  #file: BackupFile | undefined
+  #output: MessageOutput | undefined
 
   protected override validate() {
     const {remove, reject, formatter} = this.flags
@@ -120,23 +132,32 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   }
 
   protected override progress() {
-    if (this.#file) return `${this.#file.count} of ${pluralize(this.flags.count, 'message')} written`
-    return this.#printedCount > 0 ? `${this.#printedCount} of ${pluralize(this.flags.count, 'message')} printed` : ''
+    const {file, count = 0} = this.#output ?? {}
+    if (file) return `${describeShare(file.count, this.flags.count)} written`
+    return count > 0 ? `${describeShare(count, this.flags.count)} printed` : ''
   }
+
+  /** Does nothing, because `backUpMessages` reports what an interrupted command has removed. */
+  protected override reportInterruption() {}
 
   protected override async work() {
     const path = this.flags['output-file']
-    if (path === undefined || this.isDryRun) return this.#getMessages()
-    this.#file = new BackupFile(path)
+    const output = new MessageOutput(this.io, this.printer, this.flags)
+    this.#output = output
+    if (path === undefined || this.isDryRun) return this.#getMessages(output)
+    const file = new BackupFile(path)
+    output.file = file
     try {
-      await this.#getMessages()
+      await this.#getMessages(output)
     } catch (error) {
-      this.#file.abort()
+      file.abort()
       throw error
     }
-    this.#file.close()
-    if (this.printer.isQuiet) return
-    const {count, remainingCount = 0} = this.#file
+    file.close()
+    if (!this.printer.isQuiet) this.#reportFile(file)
+  }
+
+  #reportFile({path, count, remainingCount = 0}: BackupFile): void {
     const omitted = count >= this.flags.count ? remainingCount : 0
     const share = `${formatCount(count)} of ${formatQuantity(count + omitted, 'message')}`
     const written = omitted > 0 && this.#hasCount ? share : pluralize(count, 'message')
@@ -145,46 +166,42 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
       this.warn(`the file omits ${pluralize(omitted, 'more message')} in the queue, because --count is 1.`)
   }
 
-  async #getMessages(): Promise<void> {
-    const {reject, 'allow-data-loss': isLossAllowed} = this.flags
-    if (reject) await assertSupported(this.client, ['messageRejection'])
-    const queue = await this.#getQueue()
-    const needsRoute = reject && !isLossAllowed
-    const guard = needsRoute && (await runCheck(this.client, () => assertDeadLettersArrive(this.client, queue)))
-    const client = guard ? this.client.withGuard(guard) : this.client
-    const {plan, cap, count} = await this.#plan(queue)
-    const ackMode = this.#ackMode
-    const fetchedCount = await withPeeks(this.client, this.context, plan, (peek) => {
-      const reading = {queue, plan, peek, count, cap}
-      return ackMode === 'keep' ? this.#inspect(reading) : this.#drain(client, ackMode, reading)
-    })
-    if (queue.type !== 'quorum' || fetchedCount >= this.flags.count || this.flags.summary) return
-    // A look that delays messages itself has fetched them.
-    if (ackMode === 'keep' && findPeekDelay(plan, count)) return
-    const isExact = this.#isBackup || (ackMode !== 'keep' && plan.hasRetryDelay === true)
-    await assertNoneDelayed(this.client, queue, fetchedCount, isExact)
-  }
-
-  async #plan(queue: queues.Queue): Promise<Pick<Reading, 'plan' | 'cap' | 'count'>> {
-    const {summary, 'allow-data-loss': isLossAllowed} = this.flags
-    const isLook = this.#ackMode === 'keep'
-    const firstCount = !isLook && this.#isChunked ? 1 : this.flags.count
-    const plan = await planPeek(this.client, queue, isLook || isLossAllowed ? 0 : firstCount, true)
-    const kind = isLook ? 'look' : this.#isBackup ? 'backup' : 'removal'
-    const safeCount = summary && !this.#hasCount ? findCap({queue, plan, kind}).count : undefined
-    const peekCount = safeCount ?? firstCount
-    const cap = isLossAllowed ? undefined : await assertHarmless(this.client, {queue, plan, peekCount, kind})
-    if (plan.deadLetterQueues.length > 0) this.warn(`${describeDeadLettering(queue.name, plan.deadLetterQueues)}.`)
-    return {plan, cap, count: safeCount ?? cap?.count ?? this.flags.count}
-  }
-
   get #hasCount(): boolean {
     return this.invocation.options.has('count')
   }
 
-  get #ackMode() {
-    if (this.flags.remove) return 'remove'
-    return this.flags.reject ? 'reject' : 'keep'
+  async #getMessages(output: MessageOutput): Promise<void> {
+    const mode = (['summary', 'remove', 'reject'] as const).find((flag) => this.flags[flag]) ?? 'look'
+    if (mode === 'reject') await assertSupported(this.client, ['messageRejection'])
+    const queue = await this.#getQueue()
+    const needsRoute = mode === 'reject' && !this.flags['allow-data-loss']
+    const guard = needsRoute && (await runCheck(this.client, () => assertDeadLettersArrive(this.client, queue)))
+    const client = guard ? this.client.withGuard(guard) : this.client
+    const planned = await this.#plan(queue, mode, output)
+    await withPeeks(this.client, this.context, planned.plan, (peek) => {
+      const reading = {...planned, queue, peek}
+      if (mode === 'summary') return this.#summarize(reading)
+      return mode === 'look' ? this.#look(reading, output) : this.#remove(client, mode, reading, output)
+    })
+    const fetchedCount = output.file?.count ?? output.count
+    if (queue.type !== 'quorum' || fetchedCount >= this.flags.count || mode === 'summary') return
+    // A look that delays messages itself has fetched them.
+    if (mode === 'look' && findPeekDelay(planned.plan, planned.count)) return
+    const isExact = isForRestore(mode, output) || (mode !== 'look' && planned.plan.hasRetryDelay === true)
+    await assertNoneDelayed(this.client, queue, fetchedCount, isExact)
+  }
+
+  async #plan(queue: queues.Queue, mode: Mode, output: MessageOutput): Promise<Omit<Reading, 'queue' | 'peek'>> {
+    const isLossAllowed = this.flags['allow-data-loss']
+    const isLook = mode === 'look' || mode === 'summary'
+    const firstCount = !isLook && output.isChunked ? 1 : this.flags.count
+    const plan = await planPeek(this.client, queue, isLook || isLossAllowed ? 0 : firstCount, true)
+    const kind = isLook ? 'look' : isForRestore(mode, output) ? 'backup' : 'removal'
+    const safeCount = mode === 'summary' && !this.#hasCount ? findCap({queue, plan, kind}).count : undefined
+    const peekCount = safeCount ?? firstCount
+    const cap = isLossAllowed ? undefined : await assertHarmless(this.client, {queue, plan, peekCount, kind})
+    if (plan.deadLetterQueues.length > 0) this.warn(`${describeDeadLettering(queue.name, plan.deadLetterQueues)}.`)
+    return {plan, cap, count: safeCount ?? cap?.count ?? this.flags.count}
   }
 
   async #getQueue() {
@@ -200,90 +217,67 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     return queue
   }
 
-  /** Prints messages that stay in the queue, and returns their number. */
-  async #inspect(reading: Reading): Promise<number> {
+  async #summarize(reading: Reading): Promise<void> {
+    const {vhost, name} = reading.queue
+    const origins = new Origins(await loadVhost(this.client, vhost, {queues: 'all', exchanges: 'all'}), name)
+    await this.#inspect(reading, distinctiveBytes, (received) =>
+      this.printer.printResult(formatMessageSummary(name, received, origins)),
+    )
+  }
+
+  async #look(reading: Reading, output: MessageOutput): Promise<void> {
+    const {queue, plan} = reading
+    const {truncate, 'allow-data-loss': isLossAllowed} = this.flags
+    const received = await this.#inspect(reading, truncate, (messages) => {
+      if (output.file && !this.#hasCount) assertSingle(queue.name, messages, findCap({queue, plan, kind: 'look'}).count)
+      const shown = truncate === undefined ? messages : messages.map((each) => truncatePayload(each, truncate))
+      return output.print(queue.name, shown)
+    })
+    if (output.file && !isLossAllowed) await assertExactCopy(this.client, queue.vhost, output.file.path, received)
+  }
+
+  /** Fetches messages that stay in the queue, and passes them to `show`. */
+  async #inspect(reading: Reading, truncate: number | undefined, show: (received: ReceivedMessage[]) => Promise<void>) {
     const {queue, plan, cap, count} = reading
     const {summary, 'allow-data-loss': isLossAllowed} = this.flags
-    const truncate = summary ? distinctiveBytes : this.flags.truncate
-    const state = summary && (await loadVhost(this.client, queue.vhost, {queues: 'all', exchanges: 'all'}))
-    const look = await lookAtMessages(this.client, this.context, {...reading, truncate, isLossAllowed})
-    const {received, lostCount} = look
-    warnOfRequeues(this.io, queue.name, plan, look.counted)
+    const options = {...reading, truncate, isLossAllowed, isSummary: summary}
+    const {received, counted, lostCount} = await lookAtMessages(this.client, this.context, options)
+    warnOfRequeues(this.io, queue.name, plan, counted)
     // The length of the queue was stale.
     if (cap && received.length >= count && received.at(-1)?.message_count && lostCount === 0)
       throw createRefusal(cap.reason, 'nothing was shown or saved')
-    if (state)
-      await this.printer.printResult(formatMessageSummary(queue.name, received, new Origins(state, queue.name)))
-    else
-      await this.#printMessages(
-        received.map((each) => (truncate === undefined ? each : truncatePayload(each, truncate))),
-      )
+    await show(received)
     if (lostCount > 0 && !isLossAllowed) throw createLossError(queue.name, lostCount)
     // Without --count, a summary is content with any number.
     assertNoneCutOff(queue.name, received.length, await countCutOff(this.client, received, this.flags.count))
-    if (this.#file && !isLossAllowed) await assertExactCopy(this.client, queue.vhost, this.#file.path, received)
-    return received.length
+    return received
   }
 
-  /** Does nothing, because `backUpMessages` reports what an interrupted command has removed. */
-  protected override reportInterruption() {}
-
-  async #printMessages(received: readonly messages.ReceivedMessage[]): Promise<void> {
-    const {raw, remove, reject} = this.flags
-    if (!raw && (remove || reject)) this.#warnOfNulls(received)
-    if (this.#file) return this.#file.append(received)
-    const separator = this.#printedCount === 0 ? '' : '\n'
-    // The `read` of a shell discards a last line that has no newline.
-    if (raw) this.io.printBytes(concatPayloads(received, this.flags.count > 1 ? '\n' : ''))
-    else if (this.#isText && received.length === 0) this.io.print(`No messages are ready in '${this.args.queue}'.\n`)
-    else if (this.#isText) this.io.print(separator + received.map(formatMessage).join('\n'))
-    else if (this.printer.isObjectFormat) await this.printer.printValue(fromJson(received))
-    else await this.printer.printRows(received.map(toMessageRow))
-    this.#printedCount += received.length
-    // Column names are printed once.
-    this.flags = {...this.flags, 'table-headers': false}
-  }
-
-  get #isText() {
-    return this.flags.formatter === undefined && this.io.stdout.isTTY
-  }
-
-  get #format() {
-    if (this.flags['output-file'] !== undefined) return 'json_stream'
-    return this.flags.raw || this.#isText ? 'text' : this.printer.formatterName
-  }
-
-  /** Whether the output format lets messages be printed batch by batch, unlike a single JSON document. */
-  get #isChunked() {
-    return ['text', 'table', 'json_stream'].includes(this.#format)
-  }
-
-  /** Whether the output of a removal is meant for a restore. */
-  get #isBackup() {
-    const {remove, 'output-file': path} = this.flags
-    return path !== undefined || (remove && this.#format.startsWith('json'))
-  }
-
-  /** Removes or rejects messages, and returns their number. */
-  async #drain(client: HttpClient, ackMode: 'remove' | 'reject', {cap, ...reading}: Reading): Promise<number> {
+  async #remove(client: HttpClient, ackMode: 'remove' | 'reject', {cap, ...reading}: Reading, output: MessageOutput) {
+    const {name} = reading.queue
+    const {file, format, isChunked} = output
     const isLossAllowed = this.flags['allow-data-loss']
-    const {removed, remainingCount, cutOffCount} = await backUpMessages(client, this.context, {
-      ...reading,
-      ackMode,
-      isChunked: this.#isChunked,
-      isBackup: this.#isBackup && !isLossAllowed,
-      isLossAllowed,
-      file: this.#file,
-      print: (received) => this.#printMessages(received),
-    })
-    if (this.#file) this.#file.remainingCount = remainingCount
-    if (this.#printedCount === 0 && (this.printer.isObjectFormat || this.#isText)) await this.#printMessages([])
-    assertNoneCutOff(reading.queue.name, removed, cutOffCount)
+    const warnOfNulls = createNullHeaderWarner((warning) => this.warn(warning))
+    const print = (received: ReceivedMessage[]) => {
+      if (format !== 'raw') warnOfNulls(received)
+      return output.print(name, received)
+    }
+    const isBackup = isForRestore(ackMode, output) && !isLossAllowed
+    const options = {...reading, ackMode, isChunked, isBackup, isLossAllowed, file, print}
+    const {removed, remainingCount, cutOffCount} = await backUpMessages(client, this.context, options)
+    if (file) file.remainingCount = remainingCount
+    if (output.count === 0 && (this.printer.isObjectFormat || format === 'text')) await print([])
+    assertNoneCutOff(name, removed, cutOffCount)
     if (cap && remainingCount)
       throw new ToolError(
         `${pluralize(remainingCount, 'more message was', 'more messages were')} not fetched: ${cap.reason}`,
         'partial',
       )
-    return removed
   }
 }
+
+const isForRestore = (mode: Mode, {flags, format}: MessageOutput): boolean =>
+  flags['output-file'] !== undefined || (mode === 'remove' && format.startsWith('json'))
+
+const describeShare = (count: number, wanted: number): string =>
+  Number.isFinite(wanted) ? `${count} of ${pluralize(wanted, 'message')}` : pluralize(count, 'message')

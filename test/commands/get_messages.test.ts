@@ -116,6 +116,16 @@ describe('get_messages', () => {
     expect(broker.getPayloads('orders')).toEqual(['m1', 'm2', 'm3'])
   })
 
+  it.each(['0', '-1', 'every', '1.5'])('refuses --count=%s', async (count) => {
+    const stderr = expect.stringContaining("expected a positive integer or 'all'")
+    expect(await run('get_messages', 'orders', `--count=${count}`)).toMatchObject({exitCode: 64, stderr})
+  })
+
+  it('prints the column names of a removal once', async () => {
+    const {stdout} = await run('get_messages', 'orders', '--remove', '--count=3')
+    expect(stdout.match(/^exchange\t|\bm\d/gm)).toEqual(['exchange\t', 'm1', 'm2', 'm3'])
+  })
+
   it('removes the messages that it has printed', async () => {
     const {exitCode, stdout} = await run(...backup, '--count', '2')
     expect({exitCode, printed: payloadsIn(stdout)}).toEqual({exitCode: 0, printed: ['m1', 'm2']})
@@ -293,17 +303,42 @@ describe('get_messages --output-file', () => {
     expect(broker.getPayloads('orders')).toEqual(['m1'])
   })
 
-  it.each(['--remove', '--formatter=json_stream'])(
-    'warns with %s if the default --count leaves messages out',
-    async (flag) => {
-      expect(await run('get_messages', 'orders', flag, '--output-file', file)).toMatchObject({
-        exitCode: 0,
-        stderr: 'Warning: the file omits 2 more messages in the queue, because --count is 1.\n',
-      })
-    },
-  )
+  it.each(['--remove', '--reject'])('warns with %s if the default --count leaves messages out', async (flag) => {
+    expect(await run('get_messages', 'orders', flag, '--output-file', file)).toMatchObject({
+      exitCode: 0,
+      stderr: 'Warning: the file omits 2 more messages in the queue, because --count is 1.\n',
+    })
+  })
 
   it.each([
+    ['classic', 40, [], 'Add --count all, or --count 1.'],
+    ['classic', 2, ['--allow-data-loss'], 'Add --count all, or --count 1.'],
+    ['quorum', 40, [], 'Add --remove --count all'],
+  ])('refuses to copy only the first of a %s queue with %i messages, with %j', async (type, length, flags, cure) => {
+    broker.addQueue('orders', createMessages(length), {'x-queue-type': type})
+    const outcome = await run('-q', 'get_messages', 'orders', '--output-file', file, ...flags)
+    expect(outcome).toEqual({exitCode: 2, stdout: '', stderr: expect.stringContaining(cure)})
+    expect(existsSync(file)).toBe(false)
+  })
+
+  it.each([0, 1])('copies a queue with %i message without --count', async (length) => {
+    broker.addQueue('orders', createMessages(length))
+    const stdout = expect.stringContaining(`Wrote ${length} message`)
+    expect(await run('get_messages', 'orders', '--output-file', file)).toEqual({exitCode: 0, stdout, stderr: ''})
+  })
+
+  it('with --remove --count all, leaves the messages that arrive meanwhile', async () => {
+    broker.on(/^POST /, ({ackmode}) => {
+      if (ackmode === 'ack_requeue_false') broker.queues.get('orders')?.messages.push({payload: 'late', headers: {}})
+    })
+    const outcome = await run('get_messages', 'orders', '--remove', '--count', 'all', '--output-file', file)
+    expect(outcome).toEqual({exitCode: 0, stdout: `Wrote 3 messages to ${file}.\n`, stderr: ''})
+    expect(broker.getPayloads('orders')).toEqual(['late', 'late'])
+  })
+
+  it.each([
+    [['--count=all'], '1200 messages'],
+    [['--count=all', '--allow-data-loss'], '1200 messages'],
     [['--count=1000'], '1,000 of 1,200 messages'],
     [['--count=1', '--remove'], '1 of 1,200 messages'],
     [['--count=2000'], '1200 messages'],

@@ -73,7 +73,7 @@ const commandAdvice: Record<string, string> = {
   'declare_queue --message-ttl': 'use --argument x-message-ttl=MILLISECONDS, or a policy',
   'declare_exchange --durable': 'exchanges are durable unless you add --transient',
   'publish_message --persistent': 'messages are persistent unless you add --transient',
-  'get_messages --all': 'use --count with the length of the queue',
+  'get_messages --all': 'use --count all',
   'get_messages --requeue': 'messages are requeued unless you add --remove or --reject',
   'add_user --tags': 'use set_user_tags afterwards',
 }

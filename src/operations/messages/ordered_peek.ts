@@ -11,11 +11,14 @@ interface OrderedPeekOptions {
   plan: PeekPlan
   /** Fetches and requeues up to `count` messages. */
   fetch: (count: number) => Promise<ReceivedMessage[]>
-  /** Receives the messages that a request has pushed over the delivery limit, by their original position from 0. */
+  /**
+   * Receives the messages that a request has pushed over the delivery limit, by their original position from 0. Without it,
+   * not even a message that the command is going to take is fetched again at that limit.
+   */
   onExceeded?: (messages: ReadonlyMap<number, ReceivedMessage>) => Promise<void>
   /**
-   * Returns how many messages the command is going to take from the head of a queue that has `length`. The rule spares only
-   * the others, except that without `onExceeded` none is pushed over the limit.
+   * Returns how many messages the command is going to take from the head of a queue that has `length`. These will need no
+   * more attempts, and may be more than `maxRotatedCount`.
    */
   countTaken?: (length: number) => number
   /** Whether `maxRotatedCount` applies even where fetches cost no attempts. */
@@ -26,7 +29,16 @@ interface OrderedPeekOptions {
 const maxRotatedCount = 30
 
 /** The end of the redelivered messages shows only when the first comes again, so restoring their order fetches each twice. */
-export const fetchesPerPeek = 2
+const fetchesPerPeek = 2
+
+/**
+ * Counts the requeues that a message has to spare after an `OrderedPeek`: up to its delivery limit if it is to be taken, and
+ * otherwise up to half of that, less the one with which a later command finds out that it must stop.
+ */
+export function countSpareRequeues(plan: PeekPlan, message: ReceivedMessage, isTaken: boolean): number {
+  const allowed = isTaken ? plan.limit : Math.floor(plan.limit / 2) - 1
+  return allowed - countRequeues(message) - (costsAttempts(plan) ? fetchesPerPeek : 0)
+}
 
 /**
  * A peek that leaves the queue in its order, unless clients change it meanwhile. Where fetches cost attempts, it does so only
@@ -103,11 +115,15 @@ export class OrderedPeek {
   #findSpentMessage(takenCount: number): string | undefined {
     const {plan, onExceeded} = this.#options
     if (!costsAttempts(plan)) return undefined
-    const takenLimit = plan.risk && !onExceeded ? plan.limit : Number.POSITIVE_INFINITY
-    const isSpent = (message: ReceivedMessage, position: number) =>
-      countRequeues(message) + fetchesPerPeek > (position < takenCount ? takenLimit : plan.limit / 2)
+    const isSpent = (message: ReceivedMessage, position: number) => {
+      const isTaken = position < takenCount
+      const isSpared = !isTaken || (plan.risk && !onExceeded)
+      if (isSpared && countSpareRequeues(plan, message, isTaken) < 0) return true
+      // A refusal, which comes after one fetch, would leave the message in the queue. A spent one must be removable alone.
+      return position > 0 && takenCount < this.length && countRequeues(message) >= plan.limit / 2
+    }
     const hasSpent = this.#seen.some((message, position) => !this.#exceeded.has(message) && isSpent(message, position))
-    return hasSpent ? `one would pass half of its delivery limit of ${plan.limit}` : undefined
+    return hasSpent ? `one could pass half of its delivery limit of ${plan.limit}` : undefined
   }
 
   async #fetch(count: number): Promise<ReceivedMessage[]> {

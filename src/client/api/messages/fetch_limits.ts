@@ -3,7 +3,7 @@ import {cachePerClient} from '../../http/cache.js'
 import type {HttpClient} from '../../http/client.js'
 import {nodeSupports} from '../versions.js'
 
-const getKnownLimit = cachePerClient(async () => ({count: Number.POSITIVE_INFINITY}))
+const getKnownLimit = cachePerClient(async () => ({count: Number.MAX_SAFE_INTEGER}))
 
 /**
  * Calls `fetch` for `count` messages, or for as many as the broker allows in one request. The limit may be configured below or

@@ -138,6 +138,10 @@ export type AckMode = 'keep' | 'remove' | 'reject'
 /** `reject_requeue_true` is never used, because the broker would count each of its requeues as a failed delivery. */
 const apiAckModes = {keep: 'ack_requeue_true', remove: 'ack_requeue_false', reject: 'reject_requeue_false'} as const
 
+/** Describes the messages of a fetch whose reply is unknown. */
+export const describeAtMost = (count: number): string =>
+  Number.isFinite(count) ? `up to ${pluralize(count, 'message')}` : 'all messages'
+
 /**
  * Thrown when a request to fetch messages has failed with an empty 500. The likely cause is a message property that is not
  * UTF-8, which the broker cannot encode as JSON (seen on 4.2.5). By then it has already requeued, removed or dead-lettered
@@ -151,7 +155,7 @@ export class UnreadableMessages extends HttpError {
     return new UnreadableMessages(
       500,
       '',
-      `the broker responded with 500, and has probably ${outcomes[ackMode]} up to ${pluralize(count, 'message')} of '${queue}' that it did not return. It does so if a property such as correlation_id is not UTF-8: read such messages with an AMQP client.`,
+      `the broker responded with 500, and has probably ${outcomes[ackMode]} ${describeAtMost(count)} of '${queue}' that it did not return. It does so if a property such as correlation_id is not UTF-8: read such messages with an AMQP client.`,
     )
   }
 }
@@ -191,7 +195,7 @@ export async function get(
       throw queues.notFoundError(vhost, name)
     }
     if (error instanceof TooLarge)
-      throw new TooLarge(`one response cannot hold ${pluralize(count, 'message')} of '${name}': use a lower --count.`)
+      throw new TooLarge(`one response cannot hold the requested messages of '${name}': use a lower --count.`)
     throw HttpError.is(error, 400)
       ? new ToolError(`'${name}' does not allow basic.get: ${error.reason}`, 'unavailable', {cause: error})
       : UnreadableMessages.from(error, name, count, ackMode)

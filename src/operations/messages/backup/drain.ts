@@ -14,6 +14,7 @@ type Received = messages.ReceivedMessage
 export interface DrainOptions {
   vhost: string
   name: string
+  /** `Infinity` for those that are ready at the start. */
   count: number
   ackMode: Exclude<messages.AckMode, 'keep'>
   /** Whether to save messages in chunks instead of all at once. */
@@ -66,6 +67,7 @@ export class Drain {
   #unsaved: Received[] = []
   /** The messages at the head of the queue that a peek has shown, and that are not saved yet. */
   #upcoming: Received[] = []
+  #count: number
   readonly #removesFirst: boolean
   /** The number of messages that are saved but not yet removed, by fingerprint. */
   readonly #pendingRemoval = new Map<string, number>()
@@ -79,13 +81,14 @@ export class Drain {
     this.#client = client
     this.#options = options
     const {isLossAllowed, isChunked, count, plan} = options
+    this.#count = count
     const isPeekUseless =
       plan.reorders === 'all' || (plan.risk && plan.limit === 0) || (!isChunked && count > plan.maxCount)
     this.#removesFirst = isLossAllowed && (isPeekUseless || findPeekDelay(plan, count) !== undefined)
   }
 
   get #wantedCount(): number {
-    return this.#options.count - this.removed
+    return this.#count - this.removed
   }
 
   /** Stops removing messages, and waits for the removal request in flight, so that its outcome is known. */
@@ -191,7 +194,13 @@ export class Drain {
 
   async #fetchAndRequeue(count: number): Promise<Received[]> {
     if (this.#interruption) throw this.#interruption
-    return this.#options.peek(() => messages.get(this.#client, this.#options, {count, ackMode: 'keep'}))
+    return this.#options.peek(() => this.#get(count, 'keep'))
+  }
+
+  async #get(count: number, ackMode: messages.AckMode): Promise<Received[]> {
+    const fetched = await messages.get(this.#client, this.#options, {count, ackMode})
+    if (!Number.isFinite(this.#count)) this.#count = fetched.length + (fetched.at(-1)?.message_count ?? 0)
+    return fetched
   }
 
   /**
@@ -235,13 +244,13 @@ export class Drain {
 
   async #remove(count: number): Promise<Received[]> {
     const {name, ackMode} = this.#options
-    this.#removalRequest = messages.get(this.#client, this.#options, {count, ackMode})
+    this.#removalRequest = this.#get(count, ackMode)
     const removedMessages = await this.#removalRequest.catch((error) => {
       const isOutcomeUnknown = UnknownOutcome.findInCauses(error) || (error instanceof HttpError && error.status >= 500)
       if (!isOutcomeUnknown) throw this.#addProgressToError(error)
       const {message, exit} = (UnknownOutcome.findInCauses(error)?.cause ?? error) as ToolError
       const consequence = this.#removesFirst
-        ? `Up to ${pluralize(count, 'message')} may have been removed from '${name}' without being printed.`
+        ? `It may have removed ${messages.describeAtMost(count)} from '${name}' without printing them.`
         : `The last ${count === 1 ? 'message' : pluralize(count, 'message')} of the output may still be in '${name}' too: check for duplicates before you restore them.`
       throw new ToolError(`${message} ${consequence}`, exit)
     })

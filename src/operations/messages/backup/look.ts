@@ -1,10 +1,15 @@
 import * as messages from '../../../client/api/messages/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {ignoreError, ToolError} from '../../../lib/errors.js'
+import {maxOf} from '../../../lib/numbers.js'
+import {pluralize} from '../../../lib/text.js'
 import type {Queue} from '../../../model/queue.js'
 import type {Context} from '../../../output/context.js'
+import {fetchDepth} from '../../state/counts.js'
 import {describeDisorder, OrderedPeek} from '../ordered_peek.js'
-import {awaitingRequeues, findPeekDelay, type Peek, type PeekPlan} from '../peek.js'
-import {returnExceeded} from './exceeded_messages.js'
+import {awaitingRequeues, costsAttempts, countRequeues, findPeekDelay, type Peek, type PeekPlan} from '../peek.js'
+import {createLossError, returnExceeded} from './exceeded_messages.js'
+import {createRefusal} from './read_checks.js'
 
 interface LookOptions {
   queue: Queue
@@ -14,6 +19,8 @@ interface LookOptions {
   /** The broker may then shorten the payloads to this many bytes. */
   truncate: number | undefined
   isLossAllowed: boolean
+  /** Whether the user will not see the messages, and so has not chosen to spend their attempts. */
+  isSummary: boolean
 }
 
 interface Look {
@@ -27,7 +34,11 @@ interface Look {
 /** A classic queue requeues this many messages before another command can start. */
 const quickRequeueCount = 100
 
-/** Fetches the first messages of a queue, and leaves it with the same messages in the same order if it can. */
+/**
+ * Fetches the first messages of a queue, and leaves it with the same messages in the same order if it can.
+ *
+ * @throws ToolError (2) for a summary, if its first fetches find a message that has used half of its delivery limit
+ */
 export async function lookAtMessages(client: HttpClient, {io, shutdown}: Context, options: LookOptions): Promise<Look> {
   const {queue, plan, peek, count, isLossAllowed} = options
   // The response may be the only copy of a message that is at the delivery limit.
@@ -49,11 +60,35 @@ export async function lookAtMessages(client: HttpClient, {io, shutdown}: Context
       lostCount += await returnExceeded(client, io, options, [...exceeded.values()])
     },
   }
-  const run = () => OrderedPeek.run(count, peekOptions)
+  let obstacle: string | undefined
+  const run = async () => {
+    const isProbed = options.isSummary && costsAttempts(plan) && !isLossAllowed
+    const probe = isProbed ? await OrderedPeek.run(1, peekOptions) : undefined
+    if (lostCount > 0) throw createLossError(queue.name, lostCount)
+    if (probe) assertAttemptsLeft(queue.name, plan, probe)
+    const look = probe?.covers(count) ? probe : await OrderedPeek.run(count, peekOptions)
+    obstacle = probe?.obstacle ?? look.obstacle
+    return look
+  }
+  const reported = await fetchDepth(client, queue).catch(ignoreError(ToolError))
   const isSlowToRequeue = queue.type !== 'quorum' && count > quickRequeueCount
   const request = isSlowToRequeue ? awaitingRequeues(client, queue, run) : run()
   const removeHook = plan.risk && shutdown.addHook(async () => void (await request))
   const look = await request.finally(removeHook)
-  if (look.obstacle) client.warn(describeDisorder(queue.name, look.obstacle))
+  if (obstacle) client.warn(describeDisorder(queue.name, obstacle))
+  // If all reported messages are ready, the last tick has only caught an earlier look.
+  if (reported?.messages_unacknowledged && reported.messages !== look.length)
+    client.warn(
+      `consumers hold ${pluralize(reported.messages_unacknowledged, 'message')} of '${queue.name}', which a look cannot see until they stop.`,
+    )
   return {received: look.selectFirst(count), counted: [...counted], lostCount}
+}
+
+function assertAttemptsLeft(name: string, {limit}: PeekPlan, probe: OrderedPeek): void {
+  const requeues = maxOf([0, ...probe.head.map((message) => countRequeues(message) + 1)])
+  if (requeues < limit / 2) return
+  throw createRefusal(
+    `a summary counts towards the delivery limit of '${name}', and one of its messages has used ${requeues} of ${limit} requeues. Move all messages to a classic queue with move_messages, and summarise that.`,
+    'nothing was summarised',
+  )
 }

@@ -1,16 +1,13 @@
-import * as consumers from '../../../client/api/consumers.js'
 import * as messages from '../../../client/api/messages/index.js'
+import {awaitConsumers} from '../../../client/api/new_consumers.js'
 import * as queues from '../../../client/api/queues/index.js'
-import {hasStatistics} from '../../../client/api/statistics.js'
-import {collectionDelayMs} from '../../../client/data_sources.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
-import {poll} from '../../../lib/poll.js'
 import type {Queue} from '../../../model/queue.js'
 import {describeRetryDelay} from '../../../model/retention.js'
 import {describeRisk} from '../../../model/risks/risk.js'
 import {describeAmqp10Loss, hasAmqp10Clients} from '../../state/amqp10.js'
-import {fetchFreshDepth, fetchMovableCount} from '../../state/counts.js'
+import {fetchMovableCount} from '../../state/counts.js'
 import {findPeekDelay, type PeekPlan} from '../peek.js'
 
 /** What `get_messages` is about to do. */
@@ -70,7 +67,7 @@ async function assertCanBackUp(client: HttpClient, queue: Queue): Promise<void> 
   const {vhost, name} = queue
   if ((await hasAmqp10Clients(client, vhost)) && (await fetchMovableCount(client, queue)) > 0)
     throw createRefusal(`${describeAmqp10Loss(vhost)}. Keep them in another queue with move_messages.`)
-  if (await hasConsumers(client, queue))
+  if (await awaitConsumers(client, {kind: 'delivery', vhost, name}))
     throw createRefusal(
       `'${name}' has consumers, which would process saved messages while unsaved ones are removed. Stop them, or move the messages to a queue of their own with move_messages, back that up, and restore with publish_message --to-queue.`,
     )
@@ -99,13 +96,9 @@ export function findCap({
   )
 }
 
-/** Whether a queue has more than `count` ready messages. A stale count can hide new ones, but does not prolong old ones. */
-async function isLongerThan(client: HttpClient, queue: Queue, count: number): Promise<boolean> {
-  const depth =
-    queue.type === 'quorum'
-      ? await fetchFreshDepth(client, queue, ({messages_ready: ready}) => ready <= count)
-      : await queues.find(client, queue.vhost, queue.name, ['name', 'messages_ready'])
-  return Number(depth?.messages_ready) > count
+/** Whether a queue has more than `count` ready messages, by the last tick in the case of a quorum queue. */
+async function isLongerThan(client: HttpClient, {vhost, name}: Queue, count: number): Promise<boolean> {
+  return Number((await queues.find(client, vhost, name, ['name', 'messages_ready']))?.messages_ready) > count
 }
 
 /** A look must be able to publish a message back that it pushes over the delivery limit. */
@@ -115,20 +108,4 @@ async function assertCanReturn(client: HttpClient, {queue, plan}: Read): Promise
   throw createRefusal(
     `${describeRisk(plan.risk)}, and you may not publish them back. Get the write permission on amq.default, or give the queue a dead-letter queue.`,
   )
-}
-
-/**
- * The statistics list a consumer from up to five seconds after it starts until as long after it stops. So this waits for
- * them if they list one, or if unacknowledged messages point to one. Without statistics, these are the only evidence.
- */
-async function hasConsumers(client: HttpClient, queue: Queue): Promise<boolean> {
-  const isListed = await hasStatistics(client)
-  const fetchSigns = async () => {
-    const counts = await queues.find(client, queue.vhost, queue.name, ['name', 'messages_unacknowledged'])
-    const isHeld = Number(counts?.messages_unacknowledged) > 0
-    return {isHeld, isConsumed: isListed ? (await consumers.listOfQueue(client, queue)).length > 0 : isHeld}
-  }
-  const until = ({isHeld, isConsumed}: {isHeld: boolean; isConsumed: boolean}) => !isHeld && !isConsumed
-  const wait = () => poll(fetchSigns, {until, intervalMs: 500, timeoutMs: collectionDelayMs})
-  return (await client.waitFor(`the consumers of '${queue.name}'`, wait)).isConsumed
 }

@@ -4,6 +4,7 @@ import {findRestoreBlocker} from '../../../client/api/messages/losses.js'
 import {nodeSupports} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
+import {formatCount} from '../../../lib/numbers.js'
 import {pluralize} from '../../../lib/text.js'
 import {describeAmqp10Loss, hasAmqp10Clients} from '../../state/amqp10.js'
 import {fetchFreshDepth, type QueueDepth, type ResourceRef} from '../../state/counts.js'
@@ -38,6 +39,22 @@ async function findInexactness(
     if (blocker) return `line ${index + 1} could not be restored, because ${blocker}`
   }
   return saved.length > 0 && (await hasAmqp10Clients(client, vhost)) ? describeAmqp10Loss(vhost) : undefined
+}
+
+/**
+ * Checks that a copy without --count, which has `fetched` the first message, would leave no others out of its file.
+ *
+ * @param maxCount the most messages that a look can copy
+ * @throws ToolError (2)
+ */
+export function assertSingle(name: string, fetched: readonly ReceivedMessage[], maxCount: number): void {
+  const length = 1 + (fetched[0]?.message_count ?? 0)
+  if (length === 1) return
+  const cure = length > maxCount ? '--remove --count all to take them all out into the file' : '--count all'
+  throw new ToolError(
+    `nothing was saved: '${name}' has ${formatCount(length)} messages, and the file would get only the first. Add ${cure}, or --count 1.`,
+    'differs',
+  )
 }
 
 /** Checks that the broker's limits have not ended a read in one request; see `countCutOff`. @throws ToolError (3) */

@@ -4,10 +4,9 @@ import {DryRunEnd} from '../../../client/http/guards.js'
 import {HttpError, TooLarge, ToolError} from '../../../lib/errors.js'
 import {pluralize} from '../../../lib/text.js'
 import type {Context} from '../../../output/context.js'
-import {createOrderRefusal, describeDisorder, fetchesPerPeek, OrderedPeek} from '../ordered_peek.js'
-import {awaitingRequeues, costsAttempts, countRequeues, type Peek, type PeekPlan, planPeek, withPeeks} from '../peek.js'
+import {countSpareRequeues, createOrderRefusal, describeDisorder, OrderedPeek} from '../ordered_peek.js'
+import {awaitingRequeues, type Peek, type PeekPlan, planPeek, withPeeks} from '../peek.js'
 import {readAlone} from './claim.js'
-import {raisedLimit} from './delivery_limit.js'
 import {dataLossError} from './errors.js'
 import type {MoveSource} from './source.js'
 
@@ -132,14 +131,9 @@ export class Sampler {
     if (obstacle && wanted < peek.length)
       throw createOrderRefusal(source.name, obstacle, 'nothing was moved', 'Leave out --count')
     if (obstacle) client.warn(describeDisorder(source.name, obstacle))
-    const spent = costsAttempts(plan) ? fetchesPerPeek : 0
-    const countSpare = (message: messages.ReceivedMessage, position: number) =>
-      Math.floor(position < wanted ? plan.limit : plan.limit / 2) - countRequeues(message) - spent
+    const spares = head.map((message, position) => countSpareRequeues(plan, message, position < wanted))
     this.redeliveredCount = obstacle ? undefined : head.length
-    this.spareDeliveries = head.reduce(
-      (min, message, position) => Math.min(min, countSpare(message, position)),
-      raisedLimit,
-    )
+    this.spareDeliveries = spares.reduce((min, spare) => Math.min(min, spare), Number.POSITIVE_INFINITY)
   }
 }
 

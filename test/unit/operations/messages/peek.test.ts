@@ -146,7 +146,7 @@ describe('a peek without the policymaker tag', () => {
 describe.each([
   {requeues: [1]},
   {requeues: [1, 1, 1, 1, 1]},
-  {requeues: Array(30).fill(8)},
+  {requeues: Array(30).fill(7)},
   {version: '3.13.7'},
   {version: '3.13.7', usesTail: false},
   {version: '3.13.7', tag: 'policymaker'},
@@ -169,6 +169,102 @@ describe.each([
     const {exitCode, stdout} = await get('--remove', format, '--count=7')
     expect([exitCode, listPrinted(stdout), broker.getPayloads('jobs')]).toEqual([0, all.slice(0, 7), all.slice(7)])
   })
+})
+
+describe('a quorum queue with redelivered messages', () => {
+  const countFetches = () => broker.writes.filter((write) => write.endsWith('/get')).length
+  const redelivered = (count: number, requeues = 1) => ({requeues: Array(count).fill(requeues), tag: 'administrator'})
+
+  it.each([
+    ['4.2.5', 2000, 1, 1, 6, 'more than 30 are redelivered'],
+    ['4.2.5', 31, 1, 5, 4, 'more than 30 are redelivered'],
+    ['4.2.5', 5, 8, 1, 1, 'half of its delivery limit of 20'],
+    ['4.3.6', 2000, 1, 1, 6, 'more than 30 are redelivered'],
+    ['3.13.7', 2000, 1, 1, 6, 'more than 30 are redelivered'],
+  ])(
+    'on %s, %i with %i requeues stop a look at %i after %i fetches',
+    async (version, count, times, size, fetches, text) => {
+      addQuorumQueue(3000, {...redelivered(count, times), version})
+      const {exitCode, stdout, stderr} = await get('--raw', `--count=${size}`)
+      expect([exitCode, listPrinted(stdout)[0], countFetches()]).toEqual([0, 'm1', fetches])
+      expect(stderr.trimEnd().split('\n')).toEqual([expect.stringContaining(text)])
+    },
+  )
+
+  it.each(['4.3.6', '3.13.7'])('on %s, where fetches cost no attempts, keeps the order of 70', async (version) => {
+    addQuorumQueue(100, {...redelivered(70, 12), version})
+    const all = broker.getPayloads('jobs') ?? []
+    expect(await get('--raw', '--count=2')).toEqual({exitCode: 0, stdout: 'm1\nm2\n', stderr: ''})
+    expect(await get('--raw', '--remove')).toEqual({exitCode: 0, stdout: 'm1', stderr: ''})
+    expect(broker.getPayloads('jobs')).toEqual(all.slice(1))
+  })
+
+  describe.each([
+    ['a removal', (count: string) => get('--remove', '--raw', `--count=${count}`)],
+    ['a move', (count: string) => run('move_messages', 'jobs', 'work', ...(count === 'all' ? [] : ['--count', count]))],
+  ])('%s', (_, take) => {
+    it.each([
+      [31, 1, '30'],
+      [70, 1, '69'],
+      [5, 8, '1'],
+      [5, 10, '5'],
+    ])('is refused if %i have %i requeues, with --count %s', async (count, requeues, wanted) => {
+      addQuorumQueue(100, redelivered(count, requeues))
+      broker.addQueue('work')
+      expect(await take(wanted)).toMatchObject({exitCode: 2, stderr: expect.stringContaining('to a classic queue')})
+      expect([broker.getPayloads('jobs')?.length, broker.leftovers]).toEqual([100, []])
+    })
+
+    it.each([
+      [30, 1, '29'],
+      [70, 1, '70'],
+      [5, 9, '5'],
+      [1, 19, '1'],
+      [70, 19, '100'],
+      [70, 19, 'all'],
+    ])('takes the first if %i have %i requeues, with --count %s', async (count, requeues, wanted) => {
+      addQuorumQueue(100, redelivered(count, requeues))
+      broker.addQueue('work')
+      const all = broker.getPayloads('jobs') ?? []
+      expect(await take(wanted)).toMatchObject({exitCode: 0})
+      expect(broker.getPayloads('jobs')).toEqual(all.slice(Number(wanted) || 100))
+    })
+  })
+
+  it.each([
+    [9, '4.2.5', [], 2],
+    [8, '4.2.5', [], 0],
+    [10, '4.2.5', ['--allow-data-loss'], 0],
+    [10, '4.3.6', [], 0],
+  ])('that have %i requeues on %s, a summary with %j exits with %i', async (requeues, version, options, exitCode) => {
+    addQuorumQueue(40, {...redelivered(30, requeues), version})
+    const outcome = await get('--summary', ...options)
+    expect(outcome.exitCode).toBe(exitCode)
+    if (exitCode === 0) expect(outcome.stdout).toContain('the first 30 of 40')
+    else expect([countFetches(), outcome.stderr]).toEqual([1, expect.stringContaining('has used 10 of 20 requeues')])
+  })
+
+  it.each([0, 5, 30])('keeps its order in a summary if they are %i', async (count) => {
+    addQuorumQueue(40, redelivered(count))
+    const all = broker.getPayloads('jobs') ?? []
+    expect(await get('--summary')).toMatchObject({stdout: expect.stringContaining('the first 30 of 40'), stderr: ''})
+    expect(broker.getPayloads('jobs')).toEqual(all)
+  })
+})
+
+it('a look at more than a quorum queue keeps in order is refused without a wait', async () => {
+  const sleepsMs = useFakeClock()
+  addQuorumQueue(50)
+  expect([(await get('--count=100')).exitCode, sleepsMs, broker.writes]).toEqual([2, [], []])
+})
+
+it.each([
+  [{messages: 4, messages_unacknowledged: 1}, "Warning: consumers hold 1 message of 'jobs'"],
+  [{messages: 3, messages_ready: 2, messages_unacknowledged: 1}, /^$/],
+  [{}, /^$/],
+])('a look at 3 ready messages that are reported as %j warns %s', async (overrides, warning) => {
+  addQuorumQueue(3, {tag: 'policymaker'}).overrides = overrides
+  expect(await get('--raw')).toEqual({exitCode: 0, stdout: 'm1', stderr: expect.stringMatching(warning)})
 })
 
 it.each([
@@ -205,7 +301,8 @@ describe('a removal from a quorum queue', () => {
         [3, {version: '3.13.7'}, ['--allow-data-loss']],
         [8, {version: '3.13.7'}, []],
         [1, {requeues: [20]}, []],
-        [5, {requeues: [19, 20, 1, 19]}, []],
+        [8, {requeues: [19, 20, 1, 19]}, []],
+        [5, {requeues: [20, 9, 1, 9]}, []],
       ])('prints exactly the %i messages that have left: %j %j', async (count, settings, options) => {
         addQuorumQueue(8, settings)
         const all = broker.getPayloads('jobs')
@@ -255,14 +352,22 @@ describe('a backup that stops at a message which cannot be restored', () => {
 describe('a move that peeks at a quorum queue', () => {
   it.each([
     ['no redelivered messages', [], 2],
-    ['9 redelivered messages', Array(9).fill(7), 9],
+    ['9 redelivered messages', Array(9).fill(6), 9],
     ['30 redelivered messages', Array(30).fill(1), 30],
-    ['redelivered messages with no attempt to spare', [...Array(8).fill(1), 8], 2],
+    ['redelivered messages with no attempt to spare', [...Array(8).fill(1), 7], 2],
   ])('chooses its prefetch count for %s', async (_, requeues, prefetchCount) => {
     addQuorumQueue(50, {requeues, tag: 'administrator'})
     broker.addQueue('work', [], {'x-dead-letter-exchange': ''})
     expect(await run('move_messages', 'jobs', 'work', '--count', '2')).toMatchObject({exitCode: 0})
     expect(broker.startedShovels).toMatchObject([{'src-prefetch-count': prefetchCount}])
     expect(broker.getPayloads('work')).toEqual(['m1', 'm2'])
+  })
+
+  it('says so if its peek has sent a message to the dead-letter queue', async () => {
+    const args = {'x-delivery-limit': 20, 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead'}
+    addQuorumQueue(3, {requeues: [20], tag: 'administrator', args})
+    for (const name of ['dead', 'work']) broker.addQueue(name)
+    const stderr = expect.stringContaining("2 messages moved, but 1 message went to 'dead' at the delivery limit")
+    expect(await run('move_messages', 'jobs', 'work')).toMatchObject({exitCode: 3, stderr})
   })
 })

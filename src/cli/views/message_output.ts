@@ -1,0 +1,50 @@
+import type {ReceivedMessage} from '../../client/api/messages/index.js'
+import type {BackupFile} from '../../operations/messages/backup/backup_file.js'
+import {fromJson} from '../../output/columns.js'
+import type {Io} from '../../output/io.js'
+import type {Printer} from '../../output/printer.js'
+import {concatPayloads, formatMessage, toMessageRow} from './messages.js'
+
+interface OutputFlags {
+  count: number
+  raw: boolean
+  formatter?: string | undefined
+  'output-file'?: string | undefined
+}
+
+/** Prints the messages of `get_messages`, in one batch or several, or appends them to its `file`. */
+export class MessageOutput {
+  file: BackupFile | undefined
+  /** The number of messages that were printed or written. */
+  count = 0
+  /** `raw`, `text` for a terminal, or the name of a formatter. */
+  readonly format: string
+
+  constructor(
+    readonly io: Io,
+    readonly printer: Printer,
+    readonly flags: OutputFlags,
+  ) {
+    if (flags['output-file'] !== undefined) this.format = 'json_stream'
+    else if (flags.raw) this.format = 'raw'
+    else this.format = flags.formatter === undefined && io.stdout.isTTY ? 'text' : printer.formatterName
+  }
+
+  /** Whether the format lets messages be printed batch by batch, unlike a single JSON document. */
+  get isChunked(): boolean {
+    return ['raw', 'text', 'table', 'json_stream'].includes(this.format)
+  }
+
+  async print(queue: string, received: readonly ReceivedMessage[]): Promise<void> {
+    const {io, printer, file, format} = this
+    const isContinued = this.count > 0
+    if (file) await file.append(received)
+    // The `read` of a shell discards a last line that has no newline.
+    else if (format === 'raw') io.printBytes(concatPayloads(received, this.flags.count > 1 ? '\n' : ''))
+    else if (format === 'text' && received.length === 0) io.print(`No messages are ready in '${queue}'.\n`)
+    else if (format === 'text') io.print((isContinued ? '\n' : '') + received.map(formatMessage).join('\n'))
+    else if (printer.isObjectFormat) await printer.printValue(fromJson(received))
+    else await printer.printRows(received.map(toMessageRow), {isContinued})
+    this.count += received.length
+  }
+}
