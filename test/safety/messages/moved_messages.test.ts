@@ -136,11 +136,11 @@ it('a peek before a move keeps the order of redelivered messages', async ({isola
   const connection = await amqp.connect(`${broker.amqpUrl}/${encodeURIComponent(vhost)}`)
   const channel = await connection.createChannel()
   const held = []
-  while (held.length < 45) held.push((await channel.get('jobs')) as amqp.GetMessage)
+  while (held.length < 25) held.push((await channel.get('jobs')) as amqp.GetMessage)
   // The queue would shuffle a burst.
   for (const [index, message] of held.entries()) {
     channel.reject(message, true)
-    await vi.waitUntil(async () => (await channel.checkQueue('jobs')).messageCount === 16 + index, {timeout: 30_000})
+    await vi.waitUntil(async () => (await channel.checkQueue('jobs')).messageCount === 36 + index, {timeout: 30_000})
   }
   await connection.close()
   const {stdout} = await rmqctl('move_messages', 'jobs', 'parked', '--count=10')

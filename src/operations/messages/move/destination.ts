@@ -1,7 +1,7 @@
 import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
-import type {Expiry} from '../../../model/risks/arrivals.js'
+import {type Expiry, hasAmpleRoom} from '../../../model/risks/arrivals.js'
 import {isExempt} from '../../../model/risks/exemptions.js'
 import {describeRisk, type Risk} from '../../../model/risks/risk.js'
 import type {VhostState} from '../../../model/vhost_state.js'
@@ -75,8 +75,8 @@ export async function fetchMoveDestination(
   return {
     ...queueRef,
     ...((rules || keys) && (await planLaterChecks(client, queueRef, request, {rules, keys}))),
-    mayReject: mayReject(state, name),
-    fetchCapacity: (since) => fetchMinCapacity(client, state, [name], {since}),
+    mayReject: mayReject(state, name) && !hasAmpleRoom(state, name, total),
+    fetchCapacity: (since) => fetchMinCapacity(client, state, [name], {since, arriving: total}),
     async findLoss(messages) {
       if (isLossAllowed) return undefined
       const current = await load()

@@ -207,7 +207,8 @@ class Requeue {
     const lossyQueues = names.filter((name) => findArrivalRisks(state, name, unknownVolume).some(isLengthRisk))
     return {
       findLoss: async (messages) => this.#findLoss(await load(), names, messages),
-      fetchCapacity: (since) => fetchMinCapacity(client, state, filter ? [] : names, {lossyQueues, since}),
+      fetchCapacity: (since) =>
+        fetchMinCapacity(client, state, filter ? [] : names, {lossyQueues, since, arriving: total}),
     }
   }
 

@@ -99,6 +99,28 @@ describe('a move out of a quorum queue', () => {
     },
   )
 
+  it.each([
+    [100_000, []],
+    [70_000, ['before', 'before']],
+  ])('into a queue with 30,000 messages that rejects publishes at %i waits %j', async (limit, waits) => {
+    const queue = broker.addQueue('b', [], {...quorum, 'x-max-length': limit, 'x-overflow': 'reject-publish'})
+    queue.overrides = {messages: 30_000, messages_ready: 30_000}
+    expect((await move()).stdout).toBe('2 messages moved\n')
+    expect(listWaits().slice(0, 2)).toEqual(waits)
+  })
+
+  it('sees the rejected messages although the source still reports an old, lower count', async () => {
+    const source = broker.addQueue('a', createMessages(2), quorum)
+    source.overrides = {messages: 0, messages_ready: 0}
+    const destination = broker.addQueue('b', [], {'x-max-length-bytes': 1000, 'x-overflow': 'reject-publish'})
+    broker.once(/^PUT \/parameters/, () => {
+      setInterval(() => (source.overrides = {messages: 2, messages_ready: 2}), 3000)
+      destination.overrides = {messages: 0, messages_ready: 0}
+    })
+    const stderr = expect.stringContaining('only 0 of 2 messages could be moved')
+    expect(await move('--allow-data-loss')).toMatchObject({exitCode: 3, stderr})
+  })
+
   it.each([0, 1, 5])('moves the current messages although the last count is %i', async (count) => {
     const queue = broker.addQueue('a', createMessages(3), quorum)
     queue.overrides = {messages: count, messages_ready: count}
