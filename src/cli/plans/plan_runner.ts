@@ -208,6 +208,7 @@ export class PlanRunner {
       isAdministrator: session.isAdministrator(user),
       allowsLoss: resolveConsent(this.#steps.getFlags(), comparison.plan.risks),
       allowsAnyLoss: this.#steps.getFlags()['allow-data-loss'] === true,
+      allowsBlocking: this.#allowsBlocking,
       signal: context.signal,
     }
     const notice = 'Finishing the changes in flight. Interrupt again to exit immediately.'
@@ -237,6 +238,12 @@ export class PlanRunner {
     await printer.printResult(renderPlan(io.stdout, report, printer.isQuiet))
   }
 
+  /** A reviewed plan names all users that may be blocked. */
+  get #allowsBlocking(): boolean {
+    const {disconnect, expect} = this.#steps.getFlags()
+    return disconnect === true && expect === undefined
+  }
+
   #listMissingFlags({plan}: Comparison): string[] {
     const flags = this.#steps.getFlags()
     return listRequiredFlags(plan).flatMap((flag) => {
@@ -260,8 +267,9 @@ export class PlanRunner {
     const {client, io} = this.#command
     const flags = this.#steps.getFlags()
     const allowsLoss = resolveConsent(flags, initial.risks)
+    const execution = {client, io, outcomes: this.#outcomes, allowsLoss, allowsBlocking: this.#allowsBlocking}
     for (const recovery of initial.recoveries)
-      await applyRecovery({client, io, outcomes: this.#outcomes, allowsLoss}, recovery).catch((error) => {
+      await applyRecovery(execution, recovery).catch((error) => {
         if (!(error instanceof ToolError) || client.changes.effectiveCount === 0) throw error
         throw new ToolError(error.message, 'partial', {cause: error})
       })

@@ -5,7 +5,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {path} from '../../client/http/path.js'
 import {clock} from '../../lib/clock.js'
 import {InvalidName, ignoreError, isPartialFailure, ToolError} from '../../lib/errors.js'
-import {formatList} from '../../lib/text.js'
+import {formatList, selectPlural} from '../../lib/text.js'
 import type {Io} from '../../output/io.js'
 import {removeShovel} from '../messages/move/shovel.js'
 import type {ResourceRef} from '../state/counts.js'
@@ -24,6 +24,8 @@ import {finishPendingMoves, listShovelsToStop, restoreShovels, type ShovelParame
 
 export interface ReplaceOptions extends ProgressOptions {
   blockedUsers?: readonly string[]
+  /** Decides whether to block further users, if the default exchange comes into use. By default, the queues fail. */
+  mayBlock?: ((users: readonly string[]) => Promise<boolean>) | undefined
   /**
    * The shovels that may be deleted meanwhile, because the definitions files can restore them after an interruption.
    */
@@ -71,10 +73,11 @@ export async function replaceAll(
     }
     // Connections that were closed cannot be rolled back.
     if (blockedUsers.length > 0) isRolledBack = false
-    return replaceItems(run, {...options, onItemDone})
+    return replaceItems(run, io, {...options, onItemDone})
   }
   const isComplete = await run.execute(() => restoringClients(io, run, shovels, replace))
-  if (isRolledBack) client.changes.effectiveCount = effectiveCount
+  if (isRolledBack && journal.blockedUsers.length === blockedUsers.length)
+    client.changes.effectiveCount = effectiveCount
   return isComplete && items.length === requestedItems.length
 }
 
@@ -93,7 +96,7 @@ export interface ResumeOptions extends ReplaceOptions {
  * @throws ToolError as `replaceAll` and `ReplacementRun.recover` do
  */
 export async function resumeRun(client: HttpClient, io: Io, unfinished: UnfinishedRun, options: ResumeOptions) {
-  const {items, changedItems, blockedUsers = [], defaultType, onQuorumQueueFilled} = options
+  const {items, changedItems, blockedUsers = [], defaultType, mayBlock, onQuorumQueueFilled} = options
   const shovels = await listShovelsToStop(client, changedItems, options.shovels ?? [])
   const failures: ToolError[] = []
   const onItemDone = ({name}: ReplacementItem, error?: ToolError) => {
@@ -112,7 +115,7 @@ export async function resumeRun(client: HttpClient, io: Io, unfinished: Unfinish
     await run.saveJournal()
     const error = await stopClients(run, changedItems, shovels, options)
     if (error) throw await rollBackAfter(run, error)
-    await replaceItems(run, {onItemDone, onQuorumQueueFilled})
+    await replaceItems(run, io, {onItemDone, mayBlock, onQuorumQueueFilled})
     await deletionMarks.clear(run.client, ({vhost, name}) => vhost === journal.vhost && isTemporary(name))
   }
   await ReplacementRun.recover(client, unfinished, (run) => restoringClients(io, run, shovels, () => resume(run)))
@@ -149,6 +152,32 @@ async function stopClients(
     if (!(error instanceof ToolError) || error instanceof LeaseLostError) throw error
     return error
   }
+}
+
+/**
+ * Blocks users that the plan did not know, and says so. Blocks none if `mayBlock` refuses, or if another run blocks one
+ * of them, whose limit of 0 this run would restore. Calls must not overlap.
+ */
+async function blockNewUsers(
+  run: ReplacementRun,
+  io: Io,
+  users: readonly string[],
+  mayBlock: (users: readonly string[]) => Promise<boolean>,
+): Promise<void> {
+  const {client, journal, saveJournal} = run
+  const planned = journal.blockedUsers
+  const names = users.filter((name) => planned.every(({user}) => user !== name))
+  if (names.length === 0 || !(await mayBlock(names))) return
+  journal.blockedUsers = [...planned, ...names.map((user) => ({user}))]
+  await saveJournal()
+  if (await run.hasConflict()) {
+    journal.blockedUsers = planned
+    return saveJournal()
+  }
+  const subject = `${selectPlural(names, 'user', 'users')} ${formatList(names.map(quoteName))}`
+  io.warn(`Note: the default exchange is now in use, so the clients of ${subject} are temporarily blocked too.`)
+  await blockClients(client, journal, saveJournal)
+  run.clientsStoppedAt = clock.now()
 }
 
 /**
@@ -200,7 +229,7 @@ function isItemAddressable(item: ReplacementItem, {onItemDone = () => {}}: Repla
 }
 
 /** Returns whether all items were replaced. Call `stopClients` first. */
-async function replaceItems(run: ReplacementRun, options: ProgressOptions) {
+async function replaceItems(run: ReplacementRun, io: Io, {mayBlock, ...options}: ReplaceOptions) {
   const {client} = run
   let remainingCount = run.journal.items.length
   const onItemDone = (item: ReplacementItem, error?: ToolError) => {
@@ -223,7 +252,8 @@ async function replaceItems(run: ReplacementRun, options: ProgressOptions) {
       if (error instanceof IncompleteReplacementError || error instanceof LeaseLostError) throw error
     }
   }
-  await replaceQueues(run, {...options, onItemDone})
+  const blockUsers = mayBlock && ((users: readonly string[]) => blockNewUsers(run, io, users, mayBlock))
+  await replaceQueues(run, {...options, blockUsers, onItemDone})
   const {vhost, defaultType} = run.journal
   // With a different default, clients that omit the queue type could not declare the new queues.
   if (remainingCount === 0 && defaultType !== undefined)

@@ -38,6 +38,8 @@ export class ReplacementRun {
   keepsJournal = false
   /** The `clock.now()` time from which the blocked users and the stopped shovels publish nothing. */
   clientsStoppedAt = clock.now()
+  /** The end of the latest `blockNewUsers`. Until then, the journal may have users that are not blocked. */
+  newBlocks: Promise<void> = Promise.resolve()
   #shovelProof: Promise<void> | undefined
   readonly #checksums: ChecksumWriter
   #lastWrite: Promise<unknown> = Promise.resolve()
@@ -84,11 +86,16 @@ export class ReplacementRun {
     try {
       await this.#writeEmptyJournal()
       await this.saveJournal()
-      return (await listConflicts(this.client, this)).length === 0
+      return !(await this.hasConflict())
     } catch (error) {
       await this.execute(async () => {}).catch(() => {})
       throw error
     }
+  }
+
+  /** Whether another run needs the same objects or users. Save the journal first. */
+  async hasConflict(): Promise<boolean> {
+    return (await listConflicts(this.client, this)).length > 0
   }
 
   /**

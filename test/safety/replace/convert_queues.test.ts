@@ -2,7 +2,8 @@ import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
 import {afterAll, describe, expect, inject, it, onTestFinished} from 'vitest'
 import {callApi} from '../../helpers/broker/api.js'
-import {runUntil} from '../../helpers/live/interruptions.js'
+import {InterceptingProxy} from '../../helpers/intercepting_proxy.js'
+import {getConnectionLimit, runUntil} from '../../helpers/live/interruptions.js'
 import {PythonWorker, pythonLibraries} from '../../helpers/live/python_worker.js'
 import {drainQueue, fillQueueByExchange, rejectAll} from '../../helpers/live/queue_messages.js'
 import {RandomKiller} from '../../helpers/live/random_kills.js'
@@ -18,7 +19,18 @@ const version = inject('version')
 const isOld = version === '3.10.8'
 const hasTransientQueues = !isVersionAtLeast('4.3')
 afterAll(async () => {
-  for (const vhost of ['upgraded', 'typed', 'shared', 'killed', 'busy', 'late', 'counted', 'rejecting', 'resumed'])
+  for (const vhost of [
+    'upgraded',
+    'typed',
+    'shared',
+    'killed',
+    'busy',
+    'late',
+    'later',
+    'counted',
+    'rejecting',
+    'resumed',
+  ])
     await callApi(broker, 'DELETE', `/vhosts/${vhost}`)
   await callApi(broker, 'DELETE', '/users/worker')
 })
@@ -264,6 +276,42 @@ describe('convert_queues', {timeout: 600_000}, () => {
     const second = await convert('late', '--ignore-clients', '--disconnect')
     expect(second).toMatchObject({exitCode: 0, stdout: expect.stringContaining('temporarily blocks clients of worker')})
     expect(await drainQueue(broker, 'late', 'jobs')).toEqual(['0'])
+  })
+
+  it('with --disconnect blocks a client that begins to publish after the plan, and unblocks it after a crash', async () => {
+    await send('PUT', '/users/later', {password: 's3cret', tags: ''})
+    onTestFinished(() => send('DELETE', '/users/later'))
+    await send('PUT', '/user-limits/later/max-connections', {value: 7})
+    await createVhost(broker, 'later', ['guest', 'later'])
+    await send('PUT', '/queues/later/jobs', {durable: true})
+    await send('POST', '/bindings/later/e/amq.topic/q/jobs', {routing_key: 'paid'})
+    const publish = async () => {
+      const connection = await amqp.connect(`amqp://later:s3cret@127.0.0.1:${broker.amqpPort}/later`)
+      connection.on('error', () => {})
+      onTestFinished(() => connection.close().catch(() => {}))
+      const channel = await connection.createConfirmChannel()
+      channel.sendToQueue('jobs', Buffer.from('0'), {persistent: true})
+      await channel.waitForConfirms()
+      await waitForDefaultExchangePublisher(broker, 'later')
+    }
+    // The publish follows the drain, and the new queue is about to be declared when rmqctl is killed.
+    const proxy = new InterceptingProxy(broker.url)
+    onTestFinished(() => proxy.close())
+    let published: Promise<void> | undefined
+    const url = await proxy.http(async (request, response) => {
+      if (request.method === 'DELETE' && request.url?.startsWith('/api/bindings/later')) {
+        published ??= publish()
+        await published
+      }
+      const {status, headers, body} = await proxy.forward(request)
+      response.writeHead(status, headers).end(body)
+    })
+    const args = ['convert_queues', '-p', 'later', '--ignore-clients', '--disconnect']
+    const {output} = await runUntil({...broker, url}, args, /^PUT \/api\/queues\/later\/jobs/, (kill) => kill())
+    expect(output).toContain("the clients of user 'later' are temporarily blocked too")
+    expect(await getConnectionLimit(broker, 'later')).toBe(0)
+    expect(await convert('later', '--abort')).toMatchObject({exitCode: 0})
+    expect([await getConnectionLimit(broker, 'later'), await drainQueue(broker, 'later', 'jobs')]).toEqual([7, ['0']])
   })
 
   it('loses nothing if it is killed, and resumes', async ({annotate}) => {

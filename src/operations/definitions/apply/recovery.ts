@@ -7,14 +7,15 @@ import {sortByKindAndName} from '../kinds/index.js'
 import {itemKeyOf} from '../kinds/kind.js'
 import type {Outcomes} from '../plan/outcomes.js'
 import {type Change, listNeeds, movesMessages, type Plan, type Recovery, withEffects} from '../plan/plan.js'
-import {toReplacementItem} from './replacements.js'
+import {mayBlock, toReplacementItem} from './replacements.js'
 import type {Execution} from './revalidate.js'
 
 /** Finishes an interrupted replacement, or throws the ToolError of `resumeRun`. */
 export async function applyRecovery(
-  {client, io, outcomes, allowsLoss}: Pick<Execution, 'client' | 'io' | 'outcomes' | 'allowsLoss'>,
+  execution: Pick<Execution, 'client' | 'io' | 'outcomes' | 'allowsLoss' | 'allowsBlocking'>,
   recovery: Recovery,
 ): Promise<void> {
+  const {client, io, outcomes, allowsLoss} = execution
   const {run, changes, blockedUsers, defaultType} = recovery
   const items = run.objects.map(({item, isReplaced}): ReplacementItem => {
     const change = changes.get(item)
@@ -31,6 +32,7 @@ export async function applyRecovery(
     items,
     changedItems,
     blockedUsers,
+    mayBlock: (users) => mayBlock(execution, items, users),
     shovels,
     defaultType,
     movesNothing,

@@ -1,13 +1,20 @@
+import * as session from '../../../client/api/session/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {groupValues} from '../../../lib/collections.js'
 import {ToolError} from '../../../lib/errors.js'
 import {type JsonObject, omitFields} from '../../../lib/json.js'
+import {findArrivalRisks} from '../../../model/risks/arrivals.js'
+import {isExempt} from '../../../model/risks/exemptions.js'
+import {emptyVolume} from '../../../model/vhost_state.js'
+import {assertRequirements} from '../../preflight.js'
 import {replaceAll} from '../../replace/index.js'
 import type {ReplacementItem, ResourceDefinition} from '../../replace/item.js'
 import {fetchDepth} from '../../state/counts.js'
+import {loadVhost} from '../../state/load.js'
 import {queue, vhost} from '../kinds/index.js'
 import {toDefinition} from '../kinds/kind.js'
+import {findQueueRisks} from '../plan/disconnections.js'
 import {type Change, movesMessages, vhostNameOf} from '../plan/plan.js'
 import {toRiskObject} from '../plan/replacement_risks.js'
 import {checkRisks, type Execution, revalidate} from './revalidate.js'
@@ -47,6 +54,7 @@ async function replaceInVhost(execution: Execution, changes: Change[], checkedAt
   try {
     const isComplete = await replaceAll(client, io, [...changesByItem.keys()], {
       blockedUsers: [...users],
+      mayBlock: (names) => mayBlock(execution, [...changesByItem.keys()], names),
       shovels: replacements.flatMap(({effects}) => effects.shovels ?? []),
       movesNothing: !replacements.some(movesMessages),
       defaultType: vhostChange?.item.default_queue_type as string | undefined,
@@ -82,6 +90,24 @@ async function replaceInVhost(execution: Execution, changes: Change[], checkedAt
   } finally {
     for (const change of changes) outcomes.inFlight.delete(change)
   }
+}
+
+/** Whether a plan could block `users` during the replacement of `items`, which are in one virtual host. */
+export async function mayBlock(
+  {client, allowsLoss, allowsBlocking}: Pick<Execution, 'client' | 'allowsLoss' | 'allowsBlocking'>,
+  items: readonly ReplacementItem[],
+  users: readonly string[],
+): Promise<boolean> {
+  const [first] = items
+  if (!allowsBlocking || !first || users.includes((await session.whoami(client)).name)) return false
+  await assertRequirements(client, {purpose: 'disconnect clients', tag: 'administrator', blockedUsers: users})
+  const names = items.filter(({kind}) => kind === 'queue').map(({name}) => name)
+  const state = await loadVhost(client, first.vhost, {queues: names})
+  // Only its clients keep a queue from expiring.
+  const expiries = names
+    .flatMap((name) => (state.findQueue(name) ? findArrivalRisks(state, name, emptyVolume) : []))
+    .filter((risk) => risk.cause === 'expires' && !isExempt('hold', risk))
+  return [...expiries, ...(await findQueueRisks(client, first.vhost, new Set(users)))].every(allowsLoss)
 }
 
 /** A queue that dead-letters to the replaced one may have got messages just before its workers were blocked. */

@@ -37,6 +37,8 @@ export interface Execution {
   allowsLoss: (object: RiskObject) => boolean
   /** Whether the command line allows every queue and exchange to lose messages. */
   allowsAnyLoss: boolean
+  /** Whether a replacement may block users that the plan does not name. */
+  allowsBlocking?: boolean
   /** Aborted when the command is interrupted, as by Ctrl-C. No further change then begins. */
   signal: AbortSignal
 }

@@ -81,7 +81,8 @@ async function listDisconnections(client: HttpClient, changes: readonly Change[]
     )
 }
 
-async function findQueueRisks(client: HttpClient, vhost: string, users: ReadonlySet<string>): Promise<Risk[]> {
+/** Finds the temporary queues of a virtual host that may lose messages if `users` are disconnected. */
+export async function findQueueRisks(client: HttpClient, vhost: string, users: ReadonlySet<string>): Promise<Risk[]> {
   const listed = await queues.list(client, vhost, ['name', 'type', 'exclusive', 'auto_delete', 'messages'])
   const subscriptions = listed.filter(isTemporarySubscription)
   if (subscriptions.length === 0) return []

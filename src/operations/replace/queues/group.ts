@@ -57,6 +57,8 @@ export interface GroupContext {
   signal: AbortSignal | undefined
   /** Called once the clients are blocked, before a queue is drained. It can throw to keep the old queue. */
   checkQueue?: ((item: ReplacementItem) => Promise<void>) | undefined
+  /** Blocks further users and adds them to the journal, if that is allowed. */
+  blockUsers?: ((users: readonly string[]) => Promise<void>) | undefined
   /** Called after messages were moved back to a quorum queue, so that the caller can wait for its next tick. */
   onQuorumQueueFilled?: ((item: ReplacementItem) => void) | undefined
 }

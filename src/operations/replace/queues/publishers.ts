@@ -43,7 +43,7 @@ export function createPublisherCheck(
 
 /** Runs the part of the check that needs no wait, before any message is moved. */
 export const assertPublishersBlocked = (group: QueueGroup): Promise<void> =>
-  group.forEach(group.members.filter(hasOldQueue), createPublisherCheck(group, describeUnblockedUser))
+  group.forEach(group.members.filter(hasOldQueue), createPublisherCheck(group, blockOrDescribeUsers))
 
 /**
  * Runs the whole check once the old queues are drained. They have no bindings by then, so a new message suggests a
@@ -61,17 +61,28 @@ export async function confirmPublishersStopped(group: QueueGroup): Promise<void>
 
 async function describeAnyPublisher(group: QueueGroup): Promise<string | undefined> {
   const {client, vhost, context} = group
-  const isPublishedTo = await hasPublishesAfter(client, {vhost, name: ''}, context.run.clientsStoppedAt)
-  return (await describeUnblockedUser(group)) ?? (isPublishedTo ? remainingPublishers : undefined)
+  const {clientsStoppedAt} = context.run
+  const isPublishedTo = await hasPublishesAfter(client, {vhost, name: ''}, clientsStoppedAt)
+  const cause = await blockOrDescribeUsers(group)
+  if (cause !== undefined) return cause
+  // The publishes may have come from users that have been blocked since.
+  if (context.run.clientsStoppedAt !== clientsStoppedAt) return describeAnyPublisher(group)
+  return isPublishedTo ? remainingPublishers : undefined
 }
 
-async function describeUnblockedUser({client, vhost, context}: QueueGroup): Promise<string | undefined> {
-  const {permitted, connected, blindSpot} = await findPublishers(client, {vhost, name: ''}, context.run.isRecovered)
+/** Blocks the users who may publish and are not blocked yet, or else names one. */
+async function blockOrDescribeUsers({client, vhost, context}: QueueGroup): Promise<string | undefined> {
+  const {run, blockUsers} = context
+  const {permitted, connected, blindSpot} = await findPublishers(client, {vhost, name: ''}, run.isRecovered)
   if (permitted === 'unknown') return describeUnknownPublishers(blindSpot)
-  const isUnblocked = (name: string) => context.run.journal.blockedUsers.every(({user}) => user !== name)
+  const isUnblocked = (name: string) => run.journal.blockedUsers.every(({user}) => user !== name)
   // A closed channel can stay in the statistics for seconds.
   const connections = connected.some(isUnblocked) ? await listTracked(client, vhost) : []
   const isConnected = (name: string) => connections?.some(({user}) => user === name) ?? true
-  const user = [...permitted, ...connected.filter(isConnected)].find(isUnblocked)
+  const users = [...new Set([...connected.filter(isConnected), ...permitted])]
+  // Checks overlap, and one must not pass while another is still blocking.
+  run.newBlocks = run.newBlocks.then(() => blockUsers?.(users))
+  await run.newBlocks
+  const user = users.find(isUnblocked)
   return user && `user ${quoteName(user)} may now publish through the default exchange: run the command again`
 }

@@ -26,7 +26,7 @@ import {swapQueues, TemporaryQueueNeededError} from './swap.js'
 import {clearTemporaryPolicies} from './temporary_policy.js'
 import {createTemporaryQueues, deleteTemporaryQueues} from './temporary_queue.js'
 
-export interface ProgressOptions extends Pick<GroupContext, 'checkQueue' | 'onQuorumQueueFilled'> {
+export interface ProgressOptions extends Pick<GroupContext, 'checkQueue' | 'blockUsers' | 'onQuorumQueueFilled'> {
   /** Once aborted, no further queue or exchange is replaced. Those already in progress are finished. */
   signal?: AbortSignal | undefined
   /** Called while a queue is replaced, with the estimated share of its work that is done, from 0 to 1. */
@@ -72,8 +72,8 @@ const phases = [
 export async function replaceQueues(run: ReplacementRun, options: ProgressOptions): Promise<void> {
   const items = run.journal.items.filter(({kind}) => kind === 'queue')
   if (items.length === 0) return
-  const {signal, checkQueue, onQuorumQueueFilled} = options
-  const context = {run, shovels: new ShovelScheduler(), signal, checkQueue, onQuorumQueueFilled}
+  const {signal, checkQueue, blockUsers, onQuorumQueueFilled} = options
+  const context = {run, shovels: new ShovelScheduler(), signal, checkQueue, blockUsers, onQuorumQueueFilled}
   for (const groupItems of splitIntoGroups(items, await fetchGroupSize(run.client, run.journal.vhost))) {
     let replacements = groupItems.map(toReplacement)
     while (replacements.length > 0 && !signal?.aborted)
