@@ -20,7 +20,8 @@ const maxDepth = 100
 const isTableTooDeep = (value: Json = null, depth = 0): boolean =>
   depth > maxDepth || listChildren(value).some((child) => isTableTooDeep(child, depth + 1))
 
-const contains = (value: Json, isMatch: (value: Json) => boolean): boolean =>
+/** Whether a value, or one at any depth inside it, matches. */
+export const contains = (value: Json, isMatch: (value: Json) => boolean): boolean =>
   isMatch(value) || listChildren(value).some((child) => contains(child, isMatch))
 
 const findEntry = (table: Json | undefined, isMatch: (value: Json) => boolean): string | undefined =>

@@ -54,6 +54,11 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
   }
 
   protected override async prepare() {
+    const {payload} = this.args
+    if (this.flags['each-line'] && payload !== undefined && (await isRegularFile(payload)))
+      throw new UsageError(
+        `'${payload}' is a file, and would be taken for the payload: to publish its lines, put --file before it`,
+      )
     await super.prepare()
     this.#restoresFromPipe = this.flags.from !== undefined && !(await isRegularFile(this.flags.from))
   }
@@ -112,7 +117,7 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
   }
 
   async #publishAll(publications: Publications, restorer: MessageRestorer): Promise<void> {
-    for await (const input of readInputMessages(this.io, this.args.payload, this.flags)) {
+    for await (const input of readInputMessages(this.client, this.io, this.args.payload, this.flags)) {
       const {queue, line, total, omittedHeaders = [], ...message} = input
       this.#total = total
       for (const name of omittedHeaders) this.#omittedHeaders.add(name)

@@ -420,6 +420,8 @@ const capabilities = {
    * the virtual host. An import does so too.
    */
   closingOnPermissionChange: {since: ['4.3.9', '4.4.2'], source: 'rabbit_auth_backend_internal.erl'},
+  /** The API publishes no message with a routing key of over 255 bytes, or over 16 KiB of keys in `CC` and `BCC`. */
+  routingKeyLimits: {since: ['4.3.9', '4.4.2'], source: 'rabbit_mgmt_wm_exchange_publish.erl'},
   /** The value of a global parameter has at most 128 KiB, unless `runtime_parameters.global.max_value_size` is set. */
   globalParameterLimit: {since: '4.4.1', source: 'rabbit_runtime_parameters.erl'},
   /** A client may redeclare a stream with the same `x-max-age` in another unit. */

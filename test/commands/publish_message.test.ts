@@ -50,6 +50,23 @@ describe('publish_message', () => {
     },
   )
 
+  it('refuses --each-line with the name of a file as the payload, before any request', async () => {
+    const outcome = await run('publish_message', '--routing-key', 'q', '--each-line', writeDefinitionsFile('a\nb\n'))
+    expect(outcome).toMatchObject({exitCode: 64, stderr: expect.stringContaining('put --file before it')})
+  })
+
+  it.each<[string, (file: string) => string[], (file: string) => string[]]>([
+    ['the lines of --file', (file) => ['--each-line', '--file', file], () => ['a', 'b']],
+    ['the name of a file without --each-line', (file) => [file], (file) => [file]],
+    ['the name of a missing file', (file) => ['--each-line', `${file}.gone`], (file) => [`${file}.gone`]],
+    ['the name of a directory', () => ['--each-line', '.'], () => ['.']],
+  ])('publishes %s', async (_, toArgv, toPayloads) => {
+    const [broker, file] = [new FakeBroker(), writeDefinitionsFile('a\nb\n')]
+    broker.addQueue('q')
+    expect(await run('publish_message', '--routing-key', 'q', ...toArgv(file))).toMatchObject({exitCode: 0})
+    expect(broker.getPayloads('q')).toEqual(toPayloads(file))
+  })
+
   it('does not warn about --file, which other commands ignore', async () => {
     const file = writeDefinitionsFile('hello')
     const {exitCode, stderr} = await run('publish_message', '--dry-run', '--routing-key', 'invoices', '--file', file)

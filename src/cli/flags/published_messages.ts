@@ -10,8 +10,10 @@ import {
   type ReceivedMessage,
 } from '../../client/api/messages/index.js'
 import {findBinaryHeader, listUnpublishableHeaders, omitUnpublishable} from '../../client/api/messages/losses.js'
+import {describeInvalid} from '../../client/api/messages/validation.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {ToolError} from '../../lib/errors.js'
-import {isObject, type JsonObject, omitFields, tryParse} from '../../lib/json.js'
+import {isObject, type Json, type JsonObject, omitFields, tryParse} from '../../lib/json.js'
 import {pluralize} from '../../lib/text.js'
 import {inputLimits, NotText, openInput, readBytes, readPayloadLines, readTextLines} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
@@ -69,11 +71,12 @@ export type InputMessage = Message & {
 
 /** Yields the messages to publish. With --each-line or --from, a pipe need not end before publishing starts. */
 export async function* readInputMessages(
+  client: HttpClient,
   io: Io,
   payload: string | undefined,
   flags: PublishFlags,
 ): AsyncGenerator<InputMessage> {
-  if (flags.from !== undefined) return yield* readBackup(io, flags.from, flags)
+  if (flags.from !== undefined) return yield* readBackup(client, io, flags.from, flags)
   const template = {
     exchange: flags.exchange ?? '',
     routing_key: flags['routing-key'] ?? '',
@@ -112,10 +115,15 @@ async function parseProperties({header, property = [], transient}: PublishFlags)
   }
 }
 
-async function* readBackup(io: Io, file: string, flags: PublishFlags): AsyncGenerator<InputMessage> {
+async function* readBackup(
+  client: HttpClient,
+  io: Io,
+  file: string,
+  flags: PublishFlags,
+): AsyncGenerator<InputMessage> {
   // Validates the whole file first, so that one invalid line cannot leave a backup half published.
-  const total = (await isRegularFile(file)) ? await countRecords(readRecords(io, file, flags)) : undefined
-  for await (const message of readRecords(io, file, flags)) yield {...message, total}
+  const total = (await isRegularFile(file)) ? await countRecords(readRecords(client, io, file, flags)) : undefined
+  for await (const message of readRecords(client, io, file, flags)) yield {...message, total}
 }
 
 async function countRecords(records: AsyncIterable<InputMessage>): Promise<number> {
@@ -124,14 +132,23 @@ async function countRecords(records: AsyncIterable<InputMessage>): Promise<numbe
   return count
 }
 
-async function* readRecords(io: Io, file: string, flags: PublishFlags): AsyncGenerator<InputMessage> {
+async function* readRecords(
+  client: HttpClient,
+  io: Io,
+  file: string,
+  flags: PublishFlags,
+): AsyncGenerator<InputMessage> {
   let lineNumber = 0
   try {
     const input = await openInput(io, file).catch(throwReadError(file))
     for await (const lines of readTextLines(input, '--from', inputLimits.message))
       for (const text of lines.split('\r')) {
         lineNumber++
-        if (text.trim() !== '') yield {...(await parseRecord(text, lineNumber, flags)), line: lineNumber}
+        if (text.trim() === '') continue
+        const message = await parseRecord(text, lineNumber, flags)
+        const invalidPart = await describeInvalid(client, message)
+        if (invalidPart) throw createLineError(lineNumber, `has ${invalidPart}`)
+        yield {...message, line: lineNumber}
       }
   } catch (error) {
     if (!(error instanceof NotText)) throw error
@@ -151,6 +168,8 @@ function parseSavedMessage(text: string, line: number): ReceivedMessage {
         ? 'is truncated. If the disk was full when it was written, its message is still in the queue: delete the line'
         : 'is not a message from get_messages --formatter json_stream',
     )
+  const malformedPart = describeMalformed(value)
+  if (malformedPart) throw createError(`has ${malformedPart}`)
   const message = value as ReceivedMessage
   const {payload, payload_encoding: encoding = 'string', payload_bytes: size} = message
   const {length} = Buffer.from(payload, encoding === 'base64' ? 'base64' : 'utf8')
@@ -159,6 +178,16 @@ function parseSavedMessage(text: string, line: number): ReceivedMessage {
       `has a payload of ${pluralize(length, 'byte')}, but its payload_bytes is ${size}. If you have edited the payload, set payload_bytes to ${length} or delete that field. If it was saved with --truncate, get it again without that option`,
     )
   return {...message, payload_encoding: encoding}
+}
+
+function describeMalformed(record: JsonObject): string | undefined {
+  const name = ['exchange', 'routing_key', 'queue'].find((each) => typeof (record[each] ?? '') !== 'string')
+  if (name) return `a field ${name} that is not a string`
+  // The API writes an empty table as an empty array.
+  const isTable = (table: Json = {}) => isObject(table) || (Array.isArray(table) && table.length === 0)
+  const {properties} = record
+  if (isObject(properties)) return isTable(properties.headers) ? undefined : 'headers that are not an object'
+  return isTable(properties ?? {}) ? undefined : 'properties that are not an object'
 }
 
 async function parseRecord(text: string, line: number, flags: PublishFlags): Promise<InputMessage> {

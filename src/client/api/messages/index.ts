@@ -207,7 +207,7 @@ export const omitDeliveryCounts = (headers: JsonObject = {}): JsonObject =>
   omitFields(headers, ['x-delivery-count', 'x-acquired-count'])
 
 /** The AMQP types of the message properties other than `headers`: text, or the bits of an unsigned integer. */
-const propertyTypes: Readonly<Record<string, 'text' | 8 | 64>> = {
+export const propertyTypes: Readonly<Record<string, 'text' | 8 | 64>> = {
   content_type: 'text',
   content_encoding: 'text',
   delivery_mode: 8,

@@ -69,7 +69,8 @@ const isTooLargeToPublish = (payload: string): boolean =>
 /** The most bytes that the keys in `CC` and `BCC` may have together in a publish, from 4.3.9 and 4.4.2. */
 const maxCopyKeyBytes = 16_384
 
-const hasTooManyCopyKeys = ({CC = [], BCC = []}: JsonObject): boolean =>
+/** Whether the keys in the headers `CC` and `BCC` exceed `maxCopyKeyBytes`. */
+export const hasTooManyCopyKeys = ({CC = [], BCC = []}: JsonObject): boolean =>
   Buffer.byteLength([CC, BCC].flat().join('')) > maxCopyKeyBytes
 
 /** Returns why republishing a message as the current user may fail or alter it, or `undefined` if no reason is known. */

@@ -1,0 +1,50 @@
+import {describe, expect, it} from 'vitest'
+import {invalidFields, longKeyFields, toBackupLine, validFields} from '../../../../helpers/backup_lines.js'
+import {writeDefinitionsFile} from '../../../../helpers/definitions_file.js'
+import {FakeDirectory} from '../../../../helpers/fake_directory.js'
+import {mockNetwork} from '../../../../helpers/network.js'
+import {run} from '../../../../helpers/run.js'
+
+mockNetwork()
+
+function createBroker(version?: string): FakeDirectory {
+  const broker = new FakeDirectory(version)
+  broker.addQueue('q')
+  return broker
+}
+
+const restore = (fields: string, ...argv: string[]) =>
+  run('publish_message', '--from', writeDefinitionsFile(toBackupLine() + toBackupLine(fields)), ...argv)
+
+describe('the second line of a backup', () => {
+  it.each(invalidFields.map(([fields, reason]) => [reason, fields]))(
+    'stops the restore before the first publish if it has %s',
+    async (reason, fields) => {
+      const broker = createBroker()
+      const stderr = expect.stringContaining(`line 2 of --from has ${reason}`)
+      expect([await restore(fields), broker.writes]).toMatchObject([{exitCode: 65, stderr}, []])
+    },
+  )
+
+  it.each(validFields)('is restored with extreme values: %#', async (fields) => {
+    createBroker()
+    expect(await restore(fields)).toMatchObject({exitCode: 0, stdout: '2 messages published\n'})
+  })
+
+  it.each(longKeyFields)('may have long keys only before 4.4.2: %#', async (fields) => {
+    const broker = createBroker('4.4.2')
+    expect([(await restore(fields)).exitCode, broker.writes]).toEqual([65, []])
+    createBroker('4.4.1')
+    expect(await restore(fields)).toMatchObject({exitCode: 0})
+  })
+
+  it('may have an invalid property that --property replaces', async () => {
+    createBroker()
+    expect(await restore('"properties":{"priority":"5"}', '--property', 'priority=5')).toMatchObject({exitCode: 0})
+  })
+
+  it("may have another user's user_id for an impersonator", async () => {
+    createBroker().responses.set('/whoami', {name: 'guest', tags: ['administrator', 'impersonator']})
+    expect(await restore('"properties":{"user_id":"signer"}')).toMatchObject({exitCode: 0})
+  })
+})
