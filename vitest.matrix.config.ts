@@ -102,6 +102,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'cluster/migrate': ['4.2.5'],
   'cluster/mirrors': ['3.10.8', '3.13.7'],
   'cluster/new_replicas': ['3.13.7', '4.2.5', '4.3'],
+  'cluster/paced_moves': ['3.13.7', '4.2.5'],
   'cluster/partitions': ['3.10.8', '3.13.7', '4.2.5'],
   'cluster/placement': ['3.13.7', '4.2.5'],
   'cluster/policy_ties': ['3.13.7', '4.2.5', '4.3'],

@@ -22,9 +22,15 @@ const maxCatchUpMs = 2000
 /** Each chunk costs the redelivered messages of a quorum queue a delivery, so they get this many chunks at most. */
 const maxExtraDeliveries = 6
 
+/**
+ * A quorum staging queue adds `x-delivery-count` to each message that a shovel prefetches beyond its chunk. A smaller prefetch
+ * count spares more of them, but takes more round trips.
+ */
+const roundTripsPerDelivery = 10
+
 /** Sizes and delays the chunks of a move with --rate: normally one chunk a second. */
 export class Pacer {
-  /** The number of messages to deliver. With --header, it is known only once they are staged. */
+  /** The number of messages to deliver. If `isStaged`, it is known only once they are staged. */
   total = 0
   #count = 0
   #startedAt = 0
@@ -76,7 +82,7 @@ export class Pacer {
     this.#count += size
     // A shovel takes its chunk plus its prefetch count, and requeues the latter behind any redelivered message that it has
     // not reached (seen on 3.13.7, 4.2.5 and 4.3).
-    this.#redelivered.current = Math.max(size, current - size)
+    this.#redelivered.current = Math.max(this.isStaged ? Math.ceil(size / roundTripsPerDelivery) : size, current - size)
     return {size, minPrefetchCount: this.#redelivered.current}
   }
 
@@ -99,23 +105,22 @@ interface PaceRequest {
 }
 
 /**
- * Returns the pacer for --rate; `undefined` without a `rate`, or if one chunk meets it.
+ * Returns the pacer for --rate; `undefined` without a `rate`, or if one chunk meets it. It paces the deliveries out of the
+ * staging queues if the share of a chunk that --header selects is unknown, or if each shovel could duplicate messages of the source.
  *
- * @throws ToolError (2) if small chunks could duplicate, drop, delay or reorder messages
+ * @throws ToolError (2) if small chunks could drop, delay or reorder messages
  */
 export async function planPace(client: HttpClient, rate: number | undefined, request: PaceRequest) {
-  const {total, selected = total, signal} = request
+  const {source, filter, total, selected = total, signal} = request
   if (rate === undefined || selected <= rate) return undefined
   const reason = await findPaceObstacle(client, request)
   if (reason) throw new ToolError(`nothing was moved: --rate needs many small shovels, but ${reason}.`, 'differs')
-  return new Pacer(rate, signal, request.filter !== undefined)
+  return new Pacer(rate, signal, filter !== undefined || (await mayMissAcknowledgements(client, source)))
 }
 
 async function findPaceObstacle(client: HttpClient, {source, filter}: PaceRequest): Promise<string | undefined> {
   const {vhost, name, risk, retryDelay} = source
   const cure = 'Move them to a new quorum queue first and go on from there, or leave out --rate'
-  if (await mayMissAcknowledgements(client, source))
-    return `in a cluster, each could duplicate messages of the classic queue '${name}'. ${cure}`
   if ((await hasAmqp10Clients(client, vhost)) && !(await findLocalShovelObstacle(client)))
     return `beside the AMQP 1.0 clients of vhost '${vhost}', each would requeue up to 1,000 messages. Leave out --rate`
   // With --header, the small shovels read from staging queues.

@@ -16,6 +16,8 @@ export interface ChunkDefinition {
   size: number | 'queue-length'
   /** Raises the prefetch count above `size`, as far as that is safe. */
   minPrefetchCount?: number
+  /** Replaces the prefetch count that follows from `size`, as far as that is safe. */
+  prefetchCount?: number | undefined
   /** The message counts of the source before the shovel starts. */
   initialDepth: QueueDepth
   /** Set if the virtual host of the source had AMQP 1.0 clients, which may have been disconnected since. */
@@ -58,16 +60,14 @@ export const toShovelDefinition = ({
   routingKey,
   size,
   minPrefetchCount = 0,
+  prefetchCount = size === 'queue-length' ? Number.POSITIVE_INFINITY : Math.max(size, minPrefetchCount),
   initialDepth,
 }: ChunkDefinition): shovels.ShovelDefinition => ({
   'src-protocol': 'amqp091',
   'src-uri': shovels.toLocalUri(source.vhost),
   'src-queue': source.name,
   'src-delete-after': size,
-  'src-prefetch-count': Math.min(
-    size === 'queue-length' ? Number.POSITIVE_INFINITY : Math.max(size, minPrefetchCount),
-    maxPrefetchCount(initialDepth),
-  ),
+  'src-prefetch-count': Math.min(prefetchCount, maxPrefetchCount(initialDepth)),
   'dest-protocol': 'amqp091',
   'dest-uri': shovels.toLocalUri(route.vhost),
   'dest-exchange': route.exchange,

@@ -69,7 +69,7 @@ export async function fetchMoveSource(
  * A classic queue on another node than the shovel may miss its last acknowledgements, and requeue moved messages (seen
  * on 3.13.7 and 4.2.5). The next shovel would move these duplicates, and leave other messages behind.
  */
-export const mayMissAcknowledgements = async (client: HttpClient, {type}: MoveSource): Promise<boolean> =>
+export const mayMissAcknowledgements = async (client: HttpClient, {type}: Pick<Queue, 'type'>): Promise<boolean> =>
   type === 'classic' && ((await countNodes(client)) ?? 1) > 1
 
 /** Whether the statistics show a consumer of the source, or are disabled: `GET /api/consumers/{vhost}`. */

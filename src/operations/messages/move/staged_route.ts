@@ -11,6 +11,7 @@ import {newQuorumQueueDelayMs, type ResourceRef} from '../../state/counts.js'
 import {assertMayDeliver, chooseLastingExchange} from '../lasting_exchange.js'
 import {MoveInProgressError} from './errors.js'
 import {type HeaderFilter, listCombinations, toMatchArguments} from './header_filter.js'
+import {assertSurvivesNodeFailure} from './node_failures.js'
 import type {Pacer} from './pacer.js'
 import {type BindingDestination, type MoveResult, type ShovelOutcome, TemporaryRoute} from './route.js'
 import {planStagingQueues, type QueueNeeds, type StagingOptions, toStagingPolicy} from './staging_plan.js'
@@ -104,7 +105,7 @@ export class StagedRoute extends TemporaryRoute {
     return [...this.delivered.values()].reduce((sum, count) => sum + count, 0)
   }
 
-  /** The share of a chunk that --header selects is unknown, so its messages are paced only when they are delivered. */
+  /** The pacer of the deliveries. Any other serves the chunks out of the source. */
   get #pacer(): Pacer | undefined {
     return this.#options.pacer?.isStaged ? this.#options.pacer : undefined
   }
@@ -132,7 +133,7 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   /**
-   * Opens the route for a move of the messages that --header selects to one queue.
+   * Opens the route for a move to one queue: of the messages that --header selects, or of all at the pace of --rate.
    *
    * @throws ToolError as `openStaged` does, (77) if the user may not publish to the queue
    */
@@ -165,6 +166,9 @@ export class StagedRoute extends TemporaryRoute {
       await policies.set(this.#client, 'policies', this.vhost, toStagingPrefix(this.name), toStagingPolicy(this.name))
       if (filter) await this.#addFilter(filter)
       await complete()
+      // The staging queues of a paced move can outlive a node that the source shares with a destination.
+      if (this.#pacer && !this.#options.isLossAllowed)
+        await mapConcurrently(this.#lanes, ({from, to}) => assertSurvivesNodeFailure(this.#client, from, to))
       await sleepUntil(this.#durableAt)
       this.#hasFailed = false
     })
@@ -261,7 +265,8 @@ export class StagedRoute extends TemporaryRoute {
     const wasDisrupted = outcome.wasDisrupted || results.some((result) => result?.wasDisrupted)
     const isBlocked = results.some((result) => result && result.remaining > 0)
     this.#hasFailed = wasDisrupted || isBlocked
-    return {...outcome, wasDisrupted, isBlocked}
+    const isStarved = outcome.isStarved || results.some((result) => result?.isStarved)
+    return {...outcome, wasDisrupted, isBlocked, isStarved}
   }
 
   /** Runs between staging and delivery. `RequeueRoute` then sorts the messages whose origin was not known before. */
@@ -297,7 +302,7 @@ export class StagedRoute extends TemporaryRoute {
   }
 
   async #deliver(transfer: Lane & Transfer, signal: AbortSignal, pacer?: Pacer): Promise<TransferResult> {
-    if (pacer && signal.aborted) return {remaining: transfer.count, wasDisrupted: false}
+    if (pacer && signal.aborted) return {remaining: transfer.count, wasDisrupted: false, isStarved: false}
     const check = async () => this.#options.isLossAllowed || assertKept(this.#client, transfer)
     const guard = transfer.isChecked
       ? repeatAfterDelay(this.#client, check, this.#createdAt)

@@ -11,6 +11,7 @@ import {assertNoRetryDelay, raisedLimit} from './delivery_limit.js'
 import {dataLossError} from './errors.js'
 import {assertUnselectedFit, type HeaderFilter, smallestSelection} from './header_filter.js'
 import type {Pacer} from './pacer.js'
+import {mayMissAcknowledgements} from './source.js'
 import {type Staging, toStagingPrefix} from './staging_queues.js'
 
 export interface StagingOptions {
@@ -20,7 +21,7 @@ export interface StagingOptions {
   /** The number of messages known to match `filter`. The source must have room for the others to return. */
   selected?: number | undefined
   isLossAllowed: boolean
-  /** Paces the chunks out of the source or, with a `filter`, those out of the staging queues. */
+  /** Paces the chunks out of the source or, if it `isStaged`, those out of the staging queues. */
   pacer?: Pacer | undefined
 }
 
@@ -36,8 +37,9 @@ export function toStagingPolicy(moveName: string) {
 }
 
 /**
- * Returns the declaration of the staging queues, which are quorum queues if the source is replicated. They get its
- * dead-letter settings, in case a message with its own TTL expires in them.
+ * Returns the declaration of the staging queues, which are quorum queues if the source is replicated, or if the small
+ * shovels of --rate could duplicate the messages of a classic one. They get its dead-letter settings, in case
+ * a message with its own TTL expires in them.
  *
  * @param needs without the queue for the messages that `options.filter` does not select
  * @throws ToolError as `StagedRoute.openStaged` does
@@ -57,7 +59,8 @@ export async function planStagingQueues(
   const retention = state.retention(source.name)
   const {filter, total, selected = smallestSelection.messages} = options
   if (filter) await assertUnselectedFit(client, source, retention, total - selected)
-  const isReplicated = type === 'quorum' || Boolean(mirrors?.length)
+  const needsQuorum = options.pacer !== undefined && (await mayMissAcknowledgements(client, {type}))
+  const isReplicated = type === 'quorum' || Boolean(mirrors?.length) || needsQuorum
   if (isReplicated) assertNoRetryDelay({...source, name: `${toStagingPrefix(staging.name)}-0`}, state.facts.rules)
   const args = omitUndefined({
     'x-queue-type': isReplicated ? 'quorum' : 'classic',

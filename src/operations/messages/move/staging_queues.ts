@@ -105,13 +105,17 @@ export async function assertKept(client: HttpClient, {from, to, count}: Transfer
   if (reason !== undefined) throw new WouldLoseMessages(`${reason}.`, 'partial')
 }
 
-/** A message that `reject-publish-dlx` dead-letters also stays staged, so only such a queue limits a transfer. */
-async function fetchSafeCapacity(client: HttpClient, {vhost, name, type}: TransferTarget): Promise<number> {
-  if (type === 'exchange') return Number.POSITIVE_INFINITY
-  const state = await loadVhost(client, vhost, {queues: [name]})
-  const mayDuplicate =
-    state.findQueue(name) && state.possibleRetentions(name).some((each) => each.deadLettersRejections)
-  return fetchMinCapacity(client, state, mayDuplicate ? [name] : [])
+/**
+ * Returns how many messages the next shovel may take. A rejected message stays staged, which is harmless unless
+ * `reject-publish-dlx` also dead-letters it, or a paced transfer would spend the time of all its chunks on a full queue.
+ */
+async function fetchSafeCapacity(client: HttpClient, to: TransferTarget, isPaced: boolean): Promise<number> {
+  const state = to.type === 'queue' ? await loadVhost(client, to.vhost, {queues: [to.name]}) : undefined
+  if (!state?.findQueue(to.name)) return Number.POSITIVE_INFINITY
+  const fetchRoom = (since?: number) => fetchMinCapacity(client, state, [to.name], {since})
+  if (state.possibleRetentions(to.name).some((each) => each.deadLettersRejections)) return fetchRoom()
+  // The last count of a quorum queue will do, unless it ends the transfer.
+  return isPaced ? (await fetchRoom(Number.NEGATIVE_INFINITY)) || fetchRoom() : Number.POSITIVE_INFINITY
 }
 
 export interface TransferOptions {
@@ -122,7 +126,7 @@ export interface TransferOptions {
   pace?: ((maxSize: number) => Promise<PacedChunk>) | undefined
 }
 
-export interface TransferResult extends Pick<ShovelOutcome, 'wasDisrupted'> {
+export interface TransferResult extends Pick<ShovelOutcome, 'wasDisrupted' | 'isStarved'> {
   /** How many messages remain because the destination is full or has rejected them, or a paced transfer was interrupted. */
   remaining: number
 }
@@ -146,16 +150,16 @@ export async function transferStaged(
   const runShovel: ShovelRunner = async (sizing) => {
     const initialDepth = await fetchDepth(client, from)
     const chunk = {...sizing, source: from, route, shovelName, initialDepth, signal, routingKey: to.routingKey}
-    const {wasDisrupted} = await moveChunk(guardedClient, chunk)
+    const outcome = await moveChunk(guardedClient, chunk)
     await route.assertOpen()
     await assertAvailable(client, to.vhost, receivers)
-    return wasDisrupted
+    return outcome
   }
   return withRouteCleanup(route, () => transferInChunks(client, transfer, runShovel, pace))
 }
 
-/** Moves one chunk, and returns whether it was disrupted. */
-type ShovelRunner = (sizing: Pick<ChunkOptions, 'size' | 'minPrefetchCount'>) => Promise<boolean>
+/** Moves one chunk. */
+type ShovelRunner = (sizing: Pick<ChunkOptions, 'size' | 'prefetchCount'>) => Promise<ShovelOutcome>
 
 async function transferInChunks(
   client: HttpClient,
@@ -163,28 +167,37 @@ async function transferInChunks(
   runShovel: ShovelRunner,
   pace: TransferOptions['pace'],
 ): Promise<TransferResult> {
-  const result = {remaining: count, wasDisrupted: false}
-  // Counting a quorum queue would put its first message behind the others that a paced shovel has requeued.
-  const countRemaining = async (unsent: number) =>
-    pace && from.type === 'quorum' && unsent > 0 ? unsent : Math.max(unsent, await countStaged(client, from))
+  const result = {remaining: count, wasDisrupted: false, isStarved: false}
   let isRepeating = false
   while (result.remaining > 0) {
-    const room = Math.min(await fetchSafeCapacity(client, to), result.remaining)
-    const {size, minPrefetchCount = 0} = (await pace?.(room)) ?? {size: room}
-    if (size === 0) return {...result, remaining: pace ? await countStaged(client, from) : result.remaining}
-    const unsent = result.remaining - size
-    const wasDisrupted = await runShovel({size: unsent > 0 ? size : 'queue-length', minPrefetchCount})
-    result.wasDisrupted ||= wasDisrupted
-    const remaining = await countRemaining(unsent)
-    if (remaining >= result.remaining) break
+    const room = Math.min(await fetchSafeCapacity(client, to, pace !== undefined), result.remaining)
+    const {size, minPrefetchCount: prefetchCount} = (await pace?.(room)) ?? {size: room}
+    if (size === 0) return {...result, remaining: await countStaged(client, from)}
+    const previous = result.remaining
+    // Even the last paced chunk has a size, since it would otherwise take all the messages that were rejected before.
+    const outcome = await runShovel({size: pace || size < previous ? size : 'queue-length', prefetchCount})
+    result.wasDisrupted ||= outcome.wasDisrupted
+    result.isStarved ||= outcome.isStarved
+    // Staged messages can expire.
+    const unsent = outcome.isStarved ? 0 : previous - size
+    result.remaining = await countRemaining(client, from, unsent, pace !== undefined)
+    if (result.remaining >= previous) break
     // A classic queue on another node than the shovel can miss its last acknowledgements.
     if (isRepeating && from.type === 'classic')
       client.warn(`some messages were sent to '${to.name}' a second time, so it may have duplicates.`)
-    isRepeating = remaining > unsent
-    result.remaining = remaining
+    isRepeating = result.remaining > unsent
   }
   return result
 }
+
+/** Counting a quorum queue would put its first message behind the others that a paced shovel has requeued. */
+const countRemaining = async (
+  client: HttpClient,
+  from: StagingQueue,
+  unsent: number,
+  isPaced: boolean,
+): Promise<number> =>
+  isPaced && from.type === 'quorum' && unsent > 0 ? unsent : Math.max(unsent, await countStaged(client, from))
 
 /**
  * Returns the messages in the staging queues of a failed or killed move to the back of its source queue, and deletes the

@@ -74,7 +74,6 @@ describe.each(['move_messages failed jobs', 'requeue_messages failed'])('%s --ra
 
   const amqp10Client = {name: 'one', vhost: '/', user: 'web', protocol: 'AMQP 1-0'}
   it.each([
-    ['could duplicate messages of the classic queue', addSecondNode],
     ['AMQP 1.0 clients', () => broker.on(/^GET \/vhosts\/connections/, () => [200, [amqp10Client]])],
     ['at its delivery limit', () => broker.addQueue('failed', deadLetters(12), {...quorum, 'x-delivery-limit': 5})],
   ])('refuses small chunks, but not a single one: %s', async (reason, arrange) => {
@@ -83,6 +82,84 @@ describe.each(['move_messages failed jobs', 'requeue_messages failed'])('%s --ra
     expect(refused).toMatchObject({exitCode: 2, stderr: expect.stringContaining(reason)})
     expect(broker.writes).toEqual([])
     expect(await move('--rate', '12', '--allow-data-loss')).toMatchObject({exitCode: 0})
+  })
+
+  describe('out of a classic queue in a cluster', () => {
+    const listFromSource = () => broker.startedShovels.filter((shovel) => shovel['src-queue'] === 'failed')
+    const limitJobs = (args: object) => broker.addQueue('jobs', [], {'x-dead-letter-exchange': 'dlx', ...args})
+    let stagingTypes: Set<unknown>
+    beforeEach(() => {
+      addSecondNode()
+      stagingTypes = new Set()
+      broker.on(/^PUT \/queues/, (body) => void stagingTypes.add((body.arguments as typeof quorum)['x-queue-type']))
+    })
+
+    it.each([
+      [[], '0,5 1,5 2,2', 12],
+      [['--header', 'cause=timeout'], '0,5 1,5 2,2', 12],
+      [['--count', '7'], '0,5 1,2', 7],
+    ])('stages with one shovel, and paces the deliveries of a quorum queue, with %j', async (flags, chunks, count) => {
+      expect(await move('--rate', '5', ...flags)).toMatchObject({exitCode: 0, stderr: ''})
+      expect([deliveries.join(' '), listFromSource().length, [...stagingTypes]]).toEqual([chunks, 1, ['quorum']])
+      const contents = [broker.getPayloads('jobs'), broker.getPayloads('failed'), broker.leftovers]
+      expect(contents).toEqual([payloads(count), payloads(12).slice(count), []])
+    })
+
+    it('prefetches few of the staged messages, since each gains a delivery count', async () => {
+      broker.addQueue('failed', deadLetters(101))
+      expect(await move('--rate', '50')).toMatchObject({exitCode: 0})
+      expect(broker.startedShovels.map((shovel) => shovel['src-prefetch-count'])).toEqual([101, 5, 5, 4])
+    })
+
+    it('needs no quorum queue if one chunk is enough', async () => {
+      expect(await move('--rate', '12')).toMatchObject({exitCode: 0})
+      expect(stagingTypes).not.toContain('quorum')
+    })
+
+    it('returns the undelivered messages at --timeout', async () => {
+      const {exitCode, stderr} = await move('--rate', '1', '--timeout', '5')
+      const moved = deliveries.length
+      expect([exitCode, stderr]).toEqual([75, expect.stringContaining(`${moved} of 12 messages were moved`)])
+      expect([broker.getPayloads('failed'), broker.leftovers]).toEqual([payloads(12).slice(moved), []])
+    })
+
+    it('stops as soon as the destination is full', async () => {
+      limitJobs({'x-max-length': 3, 'x-overflow': 'reject-publish'})
+      const stderr = expect.stringContaining('only 3 of 12 messages could be moved')
+      expect(await move('--rate', '2')).toMatchObject({exitCode: 3, stderr})
+      expect([deliveries.join(' '), broker.getPayloads('failed')]).toEqual(['0,2 1,1', payloads(12).slice(3)])
+    })
+
+    it('counts the messages that the destination has rejected unexpectedly, and keeps the rate', async () => {
+      broker.once(/^PUT \/parameters/, () => {
+        limitJobs({'x-max-length': 3, 'x-overflow': 'reject-publish'}).overrides = {arguments: {}}
+      })
+      const stderr = expect.stringContaining('only 3 of 12 messages could be moved')
+      expect(await move('--rate', '4')).toMatchObject({exitCode: 3, stderr})
+      expect([deliveries.join(' '), broker.getPayloads('failed')]).toEqual(['0,4 1,4 2,4', payloads(12).slice(3)])
+    })
+
+    it('ends when the staged messages have expired', async () => {
+      broker.on(/^GET \/parameters\/shovel\/rmqctl/, () => {
+        if (deliveries.length === 1) for (const name of broker.leftovers) broker.queues.get(name)?.messages.splice(0)
+      })
+      const {exitCode, stdout} = await move('--rate', '2')
+      expect([exitCode, deliveries.length, broker.leftovers]).toEqual([0, 2, []])
+      if (command.startsWith('move')) expect(stdout).toMatch(/^At most 12 messages moved/)
+    })
+
+    it.each([
+      ['3.12.13', 2],
+      ['3.13.7', 0],
+    ])('on %s exits with %i if the staging queue could outlive the destination', async (version, exitCode) => {
+      Object.assign(broker, {version})
+      broker.on(/^GET \/queues\/rmqctl/, (_, [name = '']) => {
+        Object.assign(broker.queues.get(name)?.overrides ?? {}, {online: ['rabbit@one', 'rabbit@two']})
+      })
+      broker.addQueue('failed', createMessages(12, {'x-first-death-queue': 'jobs', 'x-last-death-queue': 'jobs'}))
+      expect(await move('--rate', '6')).toMatchObject({exitCode})
+      expect([listFromSource().length, broker.leftovers]).toEqual([exitCode === 0 ? 1 : 0, []])
+    })
   })
 
   it('paces a quorum queue in a cluster', async () => {
