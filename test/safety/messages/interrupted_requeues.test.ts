@@ -10,6 +10,8 @@ import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
 const counts = {orders: 40, mails: 5, dead: 3}
 const numbers = (count: number) => Array.from({length: count}, (_, index) => `${index}`)
 const toArgs = (vhost: string) => ['requeue_messages', '-p', vhost, 'dead']
+/** Leaves out the renewals of the claim, whose number depends on the duration of a run. */
+const isWrite = (request: string) => /^(PUT|POST|DELETE) /.test(request) && !request.includes('-step-')
 
 /** Creates a virtual host whose queue `dead` has the dead letters of two queues, and messages of its own. */
 async function prepare(vhost: string, type: string): Promise<void> {
@@ -41,7 +43,7 @@ async function finish(vhost: string): Promise<number> {
       'rmqctl-',
     )
   await sendRequest(broker, 'DELETE', `/vhosts/${vhost}`)
-  return stderr.match(/^(PUT|POST|DELETE) /gm)?.length ?? 0
+  return stderr.split('\n').filter(isWrite).length
 }
 
 it.each(['classic', 'quorum'])(
@@ -55,7 +57,7 @@ it.each(['classic', 'quorum'])(
       const vhost = `${type}-${step}`
       await prepare(vhost, type)
       let remaining = Number(step)
-      const trigger = {test: (request: string) => !request.startsWith('GET') && remaining-- === 0}
+      const trigger = {test: (request: string) => isWrite(request) && remaining-- === 0}
       await runUntil(broker, toArgs(vhost), trigger, (kill) => kill())
       await finish(vhost)
     })
