@@ -312,6 +312,8 @@ const capabilities = {
   decimalSizeUnits: {since: '3.13', source: 'rabbit_resource_monitor_misc.erl'},
   /** Quorum queues have a delivery limit of 20 unless another is set, and -1 means none. */
   defaultDeliveryLimit: {since: '4.0', source: 'release notes of 4.0.1'},
+  /** A quorum queue shows a dead letter of another one as redelivered, with the delivery count that it had there. */
+  inheritedDeliveryCounts: {since: '4.0', source: 'rabbit_fifo.erl'},
   /** The broker adds `x-queue-type` to a declaration that omits it, even if the virtual host has no default type. */
   implicitQueueType: {since: '4.0', source: 'rabbit_amqqueue.erl'},
   /** Quorum queues support message priorities, so a message may overtake others. */

@@ -3,9 +3,9 @@
 import {createHash} from 'node:crypto'
 import {omitDeliveryCounts, type ReceivedMessage} from '../../client/api/messages/index.js'
 import {getProperties} from '../../client/api/messages/losses.js'
-import {ToolError} from '../../lib/errors.js'
+import {ignoreError, ToolError} from '../../lib/errors.js'
 import {type Json, toCanonicalJson} from '../../lib/json.js'
-import {costsAttempts, countRequeues, type PeekPlan, selectExceeded} from './peek.js'
+import {costsAttempts, countRequeues, mayBeInherited, type PeekPlan, selectExceeded} from './peek.js'
 
 interface OrderedPeekOptions {
   plan: PeekPlan
@@ -66,7 +66,7 @@ export class OrderedPeek {
   static async run(count: number, options: OrderedPeekOptions): Promise<OrderedPeek> {
     const peek = new OrderedPeek(options)
     const requested = await peek.#fetch(count)
-    peek.length = requested.length + (requested.at(-1)?.message_count ?? 0)
+    peek.length = countReady(requested)
     await peek.#restoreOrder(requested.at(-1))
     return peek
   }
@@ -131,7 +131,7 @@ export class OrderedPeek {
     const fetched = await fetch(count)
     const originals = fetched.map((message) => this.#findOriginal(message))
     const exceeded = new Map<number, ReceivedMessage>()
-    for (const message of selectExceeded(plan, fetched)) {
+    for (const message of await findExceeded(plan, fetched)) {
       const original = originals[fetched.indexOf(message)] as ReceivedMessage
       this.#exceeded.add(original)
       exceeded.set(this.#seen.indexOf(original), message)
@@ -146,12 +146,19 @@ export class OrderedPeek {
 
   /** Returns a message as it was first seen, and records it if it is new. */
   #findOriginal(message: ReceivedMessage): ReceivedMessage {
-    // The delivery count tells a message that comes again from another one with the same content.
-    const isRepeated = () => countDeliveries(message) > this.#countFirstDeliveries(fingerprintMessage(message))
-    if (!this.#secondRotation && this.#deliveries.size > 0 && isRepeated()) this.#secondRotation = this.head
+    if (!this.#secondRotation && this.#deliveries.size > 0 && this.#isRepeated(message))
+      this.#secondRotation = this.head
     const original = this.#secondRotation?.shift()
     if (!original) this.#seen.push(message)
     return original ?? message
+  }
+
+  /** The delivery count tells a message that comes again from another with the same content. An inherited one restarts at 1. */
+  #isRepeated(message: ReceivedMessage): boolean {
+    const [count, firstCount] = [countDeliveries(message), this.#countFirstDeliveries(fingerprintMessage(message))]
+    return (
+      count > firstCount || (count === 1 && Number.isFinite(firstCount) && mayBeInherited(this.#options.plan, message))
+    )
   }
 
   #countFirstDeliveries(fingerprint: string): number {
@@ -170,11 +177,20 @@ export const createOrderRefusal = (name: string, obstacle: string, outcome: stri
     'differs',
   )
 
-/** From RabbitMQ 4.3, a peek raises only `x-acquired-count`. */
-function countDeliveries(message: ReceivedMessage): number {
-  const acquiredCount = message.redelivered ? Number(getProperties(message).headers?.['x-acquired-count']) || 0 : 0
-  return countRequeues(message) + acquiredCount
+/** Before RabbitMQ 4.3, an inherited count does not count towards the limit, so only the length of the queue can tell. */
+async function findExceeded(plan: PeekPlan, fetched: readonly ReceivedMessage[]): Promise<ReceivedMessage[]> {
+  const exceeded = selectExceeded(plan, fetched)
+  if (exceeded.length === 0 || !exceeded.every((message) => mayBeInherited(plan, message))) return exceeded
+  return (await plan.recount?.().catch(ignoreError(ToolError))) === countReady(fetched) ? [] : exceeded
 }
+
+/** Returns how many messages were ready before a fetch. */
+export const countReady = (fetched: readonly ReceivedMessage[]): number =>
+  fetched.length + (fetched.at(-1)?.message_count ?? 0)
+
+/** From RabbitMQ 4.3, a peek raises only `x-acquired-count`. */
+const countDeliveries = (message: ReceivedMessage): number =>
+  (message.redelivered && Number(getProperties(message).headers?.['x-acquired-count'])) || countRequeues(message)
 
 /** Returns a hash of a message that does not depend on how often it was delivered. */
 export function fingerprintMessage(message: ReceivedMessage): string {

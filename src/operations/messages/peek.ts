@@ -2,14 +2,16 @@ import type {ReceivedMessage} from '../../client/api/messages/index.js'
 import {getProperties} from '../../client/api/messages/losses.js'
 import {fetchPolicyRules} from '../../client/api/policies/rules.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {clock} from '../../lib/clock.js'
 import {HttpError, ignoreError, isTransient, TooLarge, ToolError} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import {supports} from '../../model/capabilities.js'
+import {readDeaths} from '../../model/deaths.js'
 import type {PolicyRules} from '../../model/effective_policy.js'
 import type {RetryDelay} from '../../model/retention.js'
 import type {Context} from '../../output/context.js'
 import {checkTag} from '../preflight.js'
-import {fetchDepth, type ResourceRef} from '../state/counts.js'
+import {awaitQuorumTick, fetchDepth, type ResourceRef} from '../state/counts.js'
 import {
   clearTemporaryPolicy,
   copyPolicy,
@@ -58,6 +60,10 @@ export interface PeekPlan extends DeliveryLimitPlan {
   reorders?: 'redelivered' | 'all' | undefined
   /** The largest peek whose messages are not shuffled. */
   orderedCount: number
+  /** Whether a dead letter shows the delivery count of its previous queue, until it is first requeued. */
+  inheritsCounts?: boolean
+  /** Waits for a tick, and returns the number of ready messages. */
+  recount?: () => Promise<number>
 }
 
 /** The plan for a queue without a delivery limit that keeps its order, such as a classic queue. */
@@ -99,6 +105,9 @@ export async function planPeek(
     uncounted: supports(rules.version, 'uncountedRequeues') ? smallPeekCount : 0,
     reorders: requeuesAtTail(feasible, queue, rules) ? 'all' : 'redelivered',
     orderedCount: supports(rules.version, 'requeueAtTail') ? smallPeekCount : oldSmallPeekCount,
+    inheritsCounts: supports(rules.version, 'inheritedDeliveryCounts'),
+    recount: () =>
+      awaitQuorumTick(client, clock.now()).then(async () => (await fetchDepth(client, queue)).messages_ready),
   }
   if (!plan.risk) return plan
   const maxCount = plan.limit === 0 ? 0 : smallPeekCount
@@ -131,6 +140,10 @@ function addMissingLimit(plan: DeliveryLimitPlan, queue: SourceQueue, rules: Pol
  */
 export const countRequeues = (message: ReceivedMessage): number =>
   message.redelivered ? Number(getProperties(message).headers?.['x-delivery-count']) || 0 : 0
+
+/** Whether the delivery count of a message may be that of its previous queue. */
+export const mayBeInherited = ({inheritsCounts}: PeekPlan, message: ReceivedMessage): boolean =>
+  inheritsCounts === true && message.redelivered && readDeaths(getProperties(message).headers).length > 0
 
 /**
  * Selects the peeked messages that exceeded the delivery limit when they were requeued, so that the queue has dropped or

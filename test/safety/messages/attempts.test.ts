@@ -5,7 +5,7 @@ import {describe, vi} from 'vitest'
 
 import {InterceptingProxy} from '../../helpers/intercepting_proxy.js'
 import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue, requeueHead, whileUnacknowledged} from '../../helpers/live/queue_messages.js'
+import {drainQueue, fillQueue, rejectAll, requeueHead, whileUnacknowledged} from '../../helpers/live/queue_messages.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {isVersionAtLeast} from '../../helpers/live/version.js'
 
@@ -82,6 +82,35 @@ describe.concurrent('a quorum queue with a delivery limit', () => {
       expect(await drainQueue(broker, vhost, exitCode === 0 ? 'parked' : 'q')).toEqual(ids(9))
     },
   )
+})
+
+// From RabbitMQ 4.0, they show as redelivered, with a delivery count that restarts at their first requeue.
+describe.concurrent('the dead letters of another quorum queue', () => {
+  const origin = [...quorum, '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=q']
+
+  it.for([
+    [['--count=9'], 9, 0],
+    [['--summary'], 0, 0],
+    [['--remove', '--count=25'], 25, 25],
+  ] as const)('keep their order with %j', async ([flags, printed, removed], {isolatedVhost, expect}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    await Promise.all([declare('q', ...quorum), declare('work', ...origin), rmqctl(...limitPolicy)])
+    await fillQueue(broker, vhost, 'work', 40)
+    for (let batch = 0; batch < 2; batch++) await rejectAll(broker, vhost, 'work', 20)
+    const stdout = printed > 0 ? `${ids(printed).join('\n')}\n` : expect.stringContaining('of 40 ready')
+    const outcome = await rmqctl('get_messages', 'q', ...flags, ...(printed > 0 ? ['--raw'] : []))
+    expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
+    expect(await drainQueue(broker, vhost, 'q')).toEqual(ids(40).slice(removed))
+  })
+
+  it('are neither duplicated nor lost by looks at a limit of 1', async ({isolatedVhost, expect}) => {
+    const {vhost, rmqctl, declare} = isolatedVhost
+    await Promise.all([declare('q', ...quorum, '--argument', 'x-delivery-limit=1'), declare('work', ...origin)])
+    await fillQueue(broker, vhost, 'work', 1)
+    await rejectAll(broker, vhost, 'work', 1)
+    for (let look = 0; look < 2; look++) expect(await rmqctl('get_messages', '--raw', 'q')).toMatchObject({stdout: '0'})
+    expect(await drainQueue(broker, vhost, 'q')).toEqual(['0'])
+  })
 })
 
 it.concurrent.for(['classic', 'quorum'])(

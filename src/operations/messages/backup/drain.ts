@@ -3,8 +3,8 @@ import * as messages from '../../../client/api/messages/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {AlreadyReported, HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {pluralize} from '../../../lib/text.js'
-import {createOrderRefusal, fingerprintMessage, OrderedPeek} from '../ordered_peek.js'
-import {findPeekDelay, type Peek, type PeekPlan, plainPeek} from '../peek.js'
+import {countReady, createOrderRefusal, fingerprintMessage, OrderedPeek} from '../ordered_peek.js'
+import {findPeekDelay, type Peek, type PeekPlan} from '../peek.js'
 import {BackupFileError} from './backup_file.js'
 import {createLossError} from './exceeded_messages.js'
 import {RecoveryBuffer} from './recovery_buffer.js'
@@ -180,7 +180,7 @@ export class Drain {
       const wantedCount = this.#wantedCount
       const {head, length, obstacle} = await OrderedPeek.run(Math.min(maxCount, wantedCount, plan.maxCount), {
         // From RabbitMQ 4.3, the delivery count does not prove that a message has left.
-        plan: plan.uncounted > 0 ? {...plainPeek, reorders: plan.reorders, orderedCount: plan.orderedCount} : plan,
+        plan: plan.uncounted > 0 ? {...plan, risk: undefined} : plan,
         fetch: (count) => this.#fetchAndRequeue(count),
         onExceeded: (exceeded) => this.#handleExceeded(exceeded, wantedCount),
         countTaken: () => wantedCount,
@@ -199,7 +199,7 @@ export class Drain {
 
   async #get(count: number, ackMode: messages.AckMode): Promise<Received[]> {
     const fetched = await messages.get(this.#client, this.#options, {count, ackMode})
-    if (!Number.isFinite(this.#count)) this.#count = fetched.length + (fetched.at(-1)?.message_count ?? 0)
+    if (!Number.isFinite(this.#count)) this.#count = countReady(fetched)
     return fetched
   }
 

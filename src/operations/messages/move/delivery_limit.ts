@@ -38,7 +38,7 @@ export interface DeliveryLimitPlan {
   /** A copy of the queue's policy that raises the limit or suspends delayed retry, and applies to this queue only. */
   temporaryPolicy?: NamedPolicy
   /** Set if rmqctl cannot raise the limit, so that the queue may drop or dead-letter requeued messages. */
-  risk?: Risk
+  risk?: Risk | undefined
   /** The queue's delayed retry, unless `temporaryPolicy` suspends it. */
   retryDelay?: RetryDelay | undefined
   /** Whether the queue has delayed retry, even if `temporaryPolicy` suspends it. */

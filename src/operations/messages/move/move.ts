@@ -158,8 +158,7 @@ class Move {
     if (!result.wasDisrupted) Object.assign(result, await route.flush(signal))
     if (result.wasDisrupted || result.isStarved) return
     await this.#countRejected()
-    const isKnown =
-      backlog.messages_unacknowledged === 0 && backlog.sampler.minPrefetchCount > 0 && result.rejected === 0
+    const isKnown = backlog.messages_unacknowledged === 0 && backlog.sampler.hasKnownAttempts && result.rejected === 0
     this.mayRequeueAtLimit = result.moved < backlog.messages && !isKnown
     if (queue && source.type === 'classic')
       await warnOfSurplus(this.client, this.io, source, this.initial.source.messages - result.moved)

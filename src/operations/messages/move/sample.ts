@@ -5,7 +5,7 @@ import {HttpError, TooLarge, ToolError} from '../../../lib/errors.js'
 import {pluralize} from '../../../lib/text.js'
 import type {Context} from '../../../output/context.js'
 import {countSpareRequeues, createOrderRefusal, describeDisorder, OrderedPeek} from '../ordered_peek.js'
-import {awaitingRequeues, type Peek, type PeekPlan, planPeek, withPeeks} from '../peek.js'
+import {awaitingRequeues, mayBeInherited, type Peek, type PeekPlan, planPeek, withPeeks} from '../peek.js'
 import {readAlone} from './claim.js'
 import {dataLossError} from './errors.js'
 import type {MoveSource} from './source.js'
@@ -39,6 +39,8 @@ export class Sampler {
   redeliveredCount: number | undefined
   /** How many more shovels may prefetch each of these. One that stays in the source keeps half of its attempts. */
   spareDeliveries = 0
+  /** Whether all messages that a shovel may prefetch are known to have attempts left. */
+  hasKnownAttempts = false
   /** How many messages a peek has sent to a dead-letter queue, at a delivery limit that cannot be raised. */
   exceededCount = 0
   #isDryRun = false
@@ -134,6 +136,9 @@ export class Sampler {
     const spares = head.map((message, position) => countSpareRequeues(plan, message, position < wanted))
     this.redeliveredCount = obstacle ? undefined : head.length
     this.spareDeliveries = spares.reduce((min, spare) => Math.min(min, spare), Number.POSITIVE_INFINITY)
+    // From RabbitMQ 4.3, the limit also counts the attempts that the following dead letters have used in their previous queue.
+    const mayInherit = plan.uncounted > 0 && head.some((message) => mayBeInherited(plan, message))
+    this.hasKnownAttempts = this.minPrefetchCount > 0 && !mayInherit
   }
 }
 
