@@ -82,7 +82,7 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
           await rmqctl(command, source, ...args),
         ]
         expect((await drainQueue(broker, vhost, 'to')).sort()).toEqual(ids(100))
-        expect(outcomes).toMatchObject([{exitCode: 0}, {exitCode: 0}])
+        expect(outcomes).toMatchObject([{exitCode: isPeekCounted ? 2 : 0}, {exitCode: 0}])
         expect(await sendRequest(broker, 'GET', `/policies/${segment}`)).toEqual(policies)
       },
     )
@@ -160,7 +160,8 @@ describe.concurrent('messages at the delivery limit of a quorum queue', () => {
     await declare('dead')
     await rmqctl('declare_binding', 'amq.fanout', 'dead')
     await fillToLimit(vhost, {'x-delivery-limit': 1, 'x-dead-letter-exchange': 'amq.fanout'})
-    expect(await rmqctl(...args)).toMatchObject({exitCode: 0, stderr: expect.stringContaining("go to 'dead'")})
+    const exitCode = args[0] === 'move_messages' && isPeekCounted ? 3 : 0
+    expect(await rmqctl(...args)).toMatchObject({exitCode, stderr: expect.stringContaining("go to 'dead'")})
     expect([...(await drainBoth(vhost)), ...(await drainQueue(broker, vhost, 'dead'))].sort()).toEqual(ids(100))
   })
 

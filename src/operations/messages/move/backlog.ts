@@ -55,7 +55,9 @@ export async function countBacklog(
     const ready = isPeeked ? await sampler.countReady() : undefined
     if (ready !== undefined && (ready >= wanted || !hasDelayed)) {
       const messages = ready + reported.messages - reported.messages_ready
-      return {...toBacklog({...reported, messages, messages_ready: ready}), reported}
+      // No other message takes the place of a wanted one that the peek has pushed out.
+      const movable = sampler.exceededCount > 0 ? Math.min(ready, Math.max(0, wanted - sampler.exceededCount)) : ready
+      return {...toBacklog({...reported, messages, messages_ready: movable}), reported}
     }
   }
   const activity = {kind: 'work', describe: () => `Counting the messages in '${source.name}'`} as const

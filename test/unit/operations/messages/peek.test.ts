@@ -363,11 +363,15 @@ describe('a move that peeks at a quorum queue', () => {
     expect(broker.getPayloads('work')).toEqual(['m1', 'm2'])
   })
 
-  it('says so if its peek has sent a message to the dead-letter queue', async () => {
+  it.each([
+    [[], 2],
+    [['--count', '2'], 1],
+  ])('with %j moves only %i after its peek has sent a message to the dead-letter queue', async (options, count) => {
     const args = {'x-delivery-limit': 20, 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead'}
     addQuorumQueue(3, {requeues: [20], tag: 'administrator', args})
     for (const name of ['dead', 'work']) broker.addQueue(name)
-    const stderr = expect.stringContaining("2 messages moved, but 1 message went to 'dead' at the delivery limit")
-    expect(await run('move_messages', 'jobs', 'work')).toMatchObject({exitCode: 3, stderr})
+    const stderr = expect.stringContaining(" moved, but 1 message went to 'dead' at the delivery limit")
+    expect(await run('move_messages', 'jobs', 'work', ...options)).toMatchObject({exitCode: 3, stderr})
+    expect(broker.getPayloads('work')).toHaveLength(count)
   })
 })
