@@ -11,9 +11,11 @@ import {
 } from '../../client/api/messages/index.js'
 import {findBinaryHeader, listUnpublishableHeaders, omitUnpublishable} from '../../client/api/messages/losses.js'
 import {describeInvalid} from '../../client/api/messages/validation.js'
+import * as queues from '../../client/api/queues/index.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {ToolError} from '../../lib/errors.js'
+import {InvalidName, ignoreError, ToolError} from '../../lib/errors.js'
 import {isObject, type Json, type JsonObject, omitFields, tryParse} from '../../lib/json.js'
+import {mapConcurrently} from '../../lib/parallel.js'
 import {pluralize} from '../../lib/text.js'
 import {inputLimits, NotText, openInput, readBytes, readPayloadLines, readTextLines} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
@@ -55,7 +57,7 @@ export const publishFlags = {
   ...timeout,
 }
 
-type PublishFlags = InferredFlags<typeof publishFlags>
+type PublishFlags = InferredFlags<typeof publishFlags> & {vhost: string}
 
 /**
  * A message to publish. With --from, `queue` is the queue to restore it to, unless --exchange or --routing-key is
@@ -122,13 +124,22 @@ async function* readBackup(
   flags: PublishFlags,
 ): AsyncGenerator<InputMessage> {
   // Validates the whole file first, so that one invalid line cannot leave a backup half published.
-  const total = (await isRegularFile(file)) ? await countRecords(readRecords(client, io, file, flags)) : undefined
+  const total = (await isRegularFile(file)) ? await checkFile(client, io, file, flags) : undefined
   for await (const message of readRecords(client, io, file, flags)) yield {...message, total}
 }
 
-async function countRecords(records: AsyncIterable<InputMessage>): Promise<number> {
+/** Returns the number of messages. A single queue needs no check, because the first publish would find it missing. */
+async function checkFile(client: HttpClient, io: Io, file: string, flags: PublishFlags): Promise<number> {
   let count = 0
-  for await (const _ of records) count++
+  const names = new Set<string>()
+  for await (const {queue} of readRecords(client, io, file, flags)) {
+    count++
+    if (queue !== undefined) names.add(queue)
+  }
+  await mapConcurrently(names.size > 1 ? [...names] : [], async (name) => {
+    const exists = await queues.exists(client, flags.vhost, name).catch(ignoreError(InvalidName))
+    if (exists === false) throw await queues.notFoundErrorWithHint(client, flags.vhost, name)
+  })
   return count
 }
 
@@ -162,12 +173,12 @@ function parseSavedMessage(text: string, line: number): ReceivedMessage {
   const value = tryParse(text)
   if (Array.isArray(value) && value.some(isObject))
     throw createError("is a JSON array: put each message on its own line, for example with jq -c '.[]'")
-  if (!isObject(value) || typeof value.payload !== 'string')
+  if (value === undefined)
     throw createError(
-      /^{.*[^}]$/.test(text)
-        ? 'is truncated. If the disk was full when it was written, its message is still in the queue: delete the line'
-        : 'is not a message from get_messages --formatter json_stream',
+      'is not valid JSON, or is truncated. Correct it. Only if it is the last line, and the disk was full when it was written, delete it: its message is then still in the queue',
     )
+  if (!isObject(value) || typeof value.payload !== 'string')
+    throw createError('is not a message from get_messages, with a string as its payload')
   const malformedPart = describeMalformed(value)
   if (malformedPart) throw createError(`has ${malformedPart}`)
   const message = value as ReceivedMessage
@@ -186,6 +197,8 @@ function describeMalformed(record: JsonObject): string | undefined {
   // The API writes an empty table as an empty array.
   const isTable = (table: Json = {}) => isObject(table) || (Array.isArray(table) && table.length === 0)
   const {properties} = record
+  const misspelt = properties === undefined && Object.keys(record).find((each) => isObject(record[each]))
+  if (misspelt) return `the field '${misspelt}' in place of 'properties'`
   if (isObject(properties)) return isTable(properties.headers) ? undefined : 'headers that are not an object'
   return isTable(properties ?? {}) ? undefined : 'properties that are not an object'
 }

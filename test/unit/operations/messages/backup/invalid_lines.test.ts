@@ -26,6 +26,22 @@ describe('the second line of a backup', () => {
     },
   )
 
+  it.each([
+    ['{"payload":"a"},', 'line 2 of --from is not valid JSON'],
+    ['{"payload":{}}', 'with a string as its payload'],
+    ['{"payload":"a","propertes":{"message_id":"1"}}', "'propertes' in place of 'properties'"],
+    ['{"payload":"a","queue":"missing"}', "no queue 'missing'"],
+  ])('stops the restore before the first publish if it is %s', async (line, reason) => {
+    const broker = createBroker()
+    const outcome = await run('publish_message', '--from', writeDefinitionsFile(`${toBackupLine()}${line}\n`))
+    expect([outcome, broker.writes]).toMatchObject([{exitCode: 65, stderr: expect.stringContaining(reason)}, []])
+  })
+
+  it('may name another queue, and have fields of its own', async () => {
+    createBroker().addQueue('other')
+    expect(await restore('"queue":"other","properties":[],"note":{}')).toMatchObject({exitCode: 0})
+  })
+
   it.each(validFields)('is restored with extreme values: %#', async (fields) => {
     createBroker()
     expect(await restore(fields)).toMatchObject({exitCode: 0, stdout: '2 messages published\n'})
