@@ -16,11 +16,8 @@ interface OrderedPeekOptions {
    * not even a message that the command is going to take is fetched again at that limit.
    */
   onExceeded?: (messages: ReadonlyMap<number, ReceivedMessage>) => Promise<void>
-  /**
-   * Returns how many messages the command is going to take from the head of a queue that has `length`. These will need no
-   * more attempts, and may be more than `maxRotatedCount`.
-   */
-  countTaken?: (length: number) => number
+  /** How many messages the command is going to take from the head. They need no attempts, and may exceed `maxRotatedCount`. */
+  takenCount?: number
   /** Whether `maxRotatedCount` applies even where fetches cost no attempts. */
   isQuick?: boolean
 }
@@ -92,8 +89,7 @@ export class OrderedPeek {
   }
 
   async #restoreOrder(lastRequested: ReceivedMessage | undefined): Promise<void> {
-    const {plan, countTaken, isQuick} = this.#options
-    const takenCount = countTaken?.(this.length) ?? 0
+    const {plan, takenCount = 0, isQuick} = this.#options
     const isBounded = plan.reorders === 'redelivered' && (isQuick || costsAttempts(plan))
     const maxCount = isBounded ? Math.max(maxRotatedCount, takenCount) : Number.POSITIVE_INFINITY
     let last = lastRequested
@@ -171,9 +167,9 @@ export const describeDisorder = (name: string, obstacle: string): string =>
   `redelivered messages of '${name}' may have changed places: restoring their order has stopped, because ${obstacle}.`
 
 /** Returns the error (2) for a command that needs the first messages after an `OrderedPeek.obstacle`. */
-export const createOrderRefusal = (name: string, obstacle: string, outcome: string, cure: string): ToolError =>
+export const createOrderRefusal = (name: string, obstacle: string, outcome: string): ToolError =>
   new ToolError(
-    `${outcome}, because other messages than the first of '${name}' could be taken: a check has put those behind others, and cannot restore the order, since ${obstacle}. ${cure}, or move them all to a classic queue with move_messages and go on from there.`,
+    `${outcome}, because other messages than the first could be taken. Reading '${name}' has put those behind its other redelivered messages, and rmqctl cannot restore their order, since ${obstacle}. Take all messages instead: move them to a classic queue with move_messages, and choose there.`,
     'differs',
   )
 

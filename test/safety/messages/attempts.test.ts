@@ -59,6 +59,15 @@ describe.concurrent('a quorum queue with a delivery limit', () => {
     expect(sortIds(await drainQueue(broker, vhost, 'side'))).toEqual(ids(300))
   })
 
+  it('is parked in its order after a worker with 100 messages has stopped', async ({isolatedVhost, expect}) => {
+    const {vhost, segment, rmqctl, declare} = isolatedVhost
+    await Promise.all([declare('q', ...quorum), declare('side', '--type', 'classic'), rmqctl(...limitPolicy)])
+    await fillQueue(broker, vhost, 'q', 150)
+    await consumeAndClose(segment, 100)
+    expect(await rmqctl('move_messages', 'q', 'side')).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await drainQueue(broker, vhost, 'side')).toEqual(ids(150))
+  })
+
   it('yields its first messages to three moves after a look', async ({isolatedVhost, expect}) => {
     const {vhost, rmqctl, declare} = isolatedVhost
     await Promise.all([declare('q', ...quorum), declare('side'), rmqctl(...limitPolicy)])

@@ -183,10 +183,10 @@ export class Drain {
         plan: plan.uncounted > 0 ? {...plan, risk: undefined} : plan,
         fetch: (count) => this.#fetchAndRequeue(count),
         onExceeded: (exceeded) => this.#handleExceeded(exceeded, wantedCount),
-        countTaken: () => wantedCount,
+        takenCount: wantedCount,
       })
       const outcome = this.removed === 0 ? 'nothing was removed' : 'rmqctl has stopped'
-      if (obstacle && this.#wantedCount > 0) throw createOrderRefusal(name, obstacle, outcome, 'Use --count all')
+      if (obstacle && this.#wantedCount > 0) throw createOrderRefusal(name, obstacle, outcome)
       if (length === 0 || head.length > 0) return head
     }
     return []

@@ -109,12 +109,10 @@ export class Sampler {
     if (source.type !== 'quorum' || source.retryDelay || (source.risk && !source.deadLetterQueues)) return undefined
     const plan = await planPeek(this.client, source, 0, true)
     if (plan.reorders === 'all' || (plan.risk && plan.limit === 0)) return undefined
-    // A move of all messages needs no order, and so gets no more attempts than a look.
-    const countTaken = (length: number) => (wanted < length ? wanted : 0)
     const peekInOrder = (client: HttpClient, run: Peek) => {
       const fetch = (count: number) =>
         run(() => messages.get(client, source, {count, ackMode: 'keep', truncate: distinctiveBytes}))
-      return OrderedPeek.run(Math.min(count, plan.orderedCount), {plan, fetch, countTaken})
+      return OrderedPeek.run(Math.min(count, plan.orderedCount), {plan, fetch, takenCount: wanted})
     }
     const peek = await this.#read((client) => withPeeks(client, context, plan, (run) => peekInOrder(client, run)))
     if (peek) this.#record(peek, plan)
@@ -130,8 +128,7 @@ export class Sampler {
       client.warn(
         `a check has pushed ${pluralize(exceededCount, 'message')} over the delivery limit of '${source.name}'.`,
       )
-    if (obstacle && wanted < peek.length)
-      throw createOrderRefusal(source.name, obstacle, 'nothing was moved', 'Leave out --count')
+    if (obstacle && wanted < peek.length) throw createOrderRefusal(source.name, obstacle, 'nothing was moved')
     if (obstacle) client.warn(describeDisorder(source.name, obstacle))
     const spares = head.map((message, position) => countSpareRequeues(plan, message, position < wanted))
     this.redeliveredCount = obstacle ? undefined : head.length

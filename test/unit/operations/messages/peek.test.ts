@@ -226,8 +226,10 @@ describe('a quorum queue with redelivered messages', () => {
       addQuorumQueue(100, redelivered(count, requeues))
       broker.addQueue('work')
       const all = broker.getPayloads('jobs') ?? []
-      expect(await take(wanted)).toMatchObject({exitCode: 0})
-      expect(broker.getPayloads('jobs')).toEqual(all.slice(Number(wanted) || 100))
+      const {exitCode, stdout, stderr} = await take(wanted)
+      const taken = [...listPrinted(stdout), ...(broker.getPayloads('work') ?? [])]
+      expect([exitCode, stderr, taken]).toEqual([0, '', all.slice(0, Number(wanted) || 100)])
+      expect(broker.getPayloads('jobs')).toEqual(all.slice(taken.length))
     })
   })
 
