@@ -210,7 +210,8 @@ describe('RMQCTL_URL together with RMQCTL_PROFILE', () => {
 describe('get_messages', () => {
   it('reports that a queue has no messages', async () => {
     const api = management()
-    api.get('/api/queues/orders/invoices').query(true).reply(200, {type: 'classic', arguments: {}})
+    const queue = {type: 'classic', arguments: {}, messages: 0, messages_ready: 0, messages_unacknowledged: 0}
+    api.get('/api/queues/orders/invoices').query(true).twice().reply(200, queue)
     api.post('/api/queues/orders/invoices/get').reply(200, [])
     expect(await run('get_messages', '-p', 'orders', 'invoices')).toEqual({
       exitCode: 0,
