@@ -18,12 +18,12 @@ interface OrderedPeekOptions {
   onExceeded?: (messages: ReadonlyMap<number, ReceivedMessage>) => Promise<void>
   /** How many messages the command is going to take from the head. They need no attempts, and may exceed `maxRotatedCount`. */
   takenCount?: number
-  /** Whether `maxRotatedCount` applies even where fetches cost no attempts. */
-  isQuick?: boolean
+  /** The most redelivered messages whose order is worth the time, even where fetches cost no attempts. */
+  maxCount?: number | undefined
 }
 
 /** The most redelivered messages whose order is worth their attempts. */
-const maxRotatedCount = 30
+export const maxRotatedCount = 30
 
 /** The end of the redelivered messages shows only when the first comes again, so restoring their order fetches each twice. */
 const fetchesPerPeek = 2
@@ -89,9 +89,10 @@ export class OrderedPeek {
   }
 
   async #restoreOrder(lastRequested: ReceivedMessage | undefined): Promise<void> {
-    const {plan, takenCount = 0, isQuick} = this.#options
-    const isBounded = plan.reorders === 'redelivered' && (isQuick || costsAttempts(plan))
-    const maxCount = isBounded ? Math.max(maxRotatedCount, takenCount) : Number.POSITIVE_INFINITY
+    const {plan, takenCount = 0, maxCount: worthwhile = Number.POSITIVE_INFINITY} = this.#options
+    const affordable = costsAttempts(plan) ? Math.max(maxRotatedCount, takenCount) : Number.POSITIVE_INFINITY
+    // A queue that requeues at its tail would put the first messages behind those that were never delivered.
+    const maxCount = plan.reorders === 'all' ? Number.POSITIVE_INFINITY : Math.min(worthwhile, affordable)
     let last = lastRequested
     while (last && plan.reorders && (plan.reorders === 'all' || last.redelivered) && this.#pendingCount > 0) {
       const room = maxCount + 1 - this.#seen.length

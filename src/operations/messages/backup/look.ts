@@ -6,7 +6,7 @@ import {pluralize} from '../../../lib/text.js'
 import type {Queue} from '../../../model/queue.js'
 import type {Context} from '../../../output/context.js'
 import {fetchDepth} from '../../state/counts.js'
-import {describeDisorder, OrderedPeek} from '../ordered_peek.js'
+import {describeDisorder, maxRotatedCount, OrderedPeek} from '../ordered_peek.js'
 import {awaitingRequeues, costsAttempts, countRequeues, findPeekDelay, type Peek, type PeekPlan} from '../peek.js'
 import {createLossError, returnExceeded} from './exceeded_messages.js'
 import {createRefusal} from './read_checks.js'
@@ -49,7 +49,7 @@ export async function lookAtMessages(client: HttpClient, {io, shutdown}: Context
   let lostCount = 0
   const peekOptions = {
     plan: skipsRotation ? {...plan, reorders: undefined} : plan,
-    isQuick: count === 1,
+    maxCount: count === 1 ? maxRotatedCount : undefined,
     fetch: async (size: number) => {
       const fetched = await peek(() => messages.get(client, queue, {count: size, ackMode: 'keep', truncate}))
       for (const message of fetched.slice(plan.uncounted)) counted.add(message)

@@ -29,6 +29,9 @@ export const maxSampleSize = ({type}: Pick<MoveSource, 'type'>): number => (type
 /** `OrderedPeek` tells messages apart by their content, so it gets the start of each payload. */
 export const distinctiveBytes = 1024
 
+/** Restoring the order of this many redelivered messages takes up to 20 seconds (seen on 4.2.5). */
+const maxOrderedCount = 1000
+
 /**
  * Reads the source of a move: `POST /api/queues/{vhost}/{name}/get`. It claims the source for that: beside the peek or the
  * shovel of another move, it would miss the first messages, and both would change the order. Call its methods before the
@@ -112,7 +115,12 @@ export class Sampler {
     const peekInOrder = (client: HttpClient, run: Peek) => {
       const fetch = (count: number) =>
         run(() => messages.get(client, source, {count, ackMode: 'keep', truncate: distinctiveBytes}))
-      return OrderedPeek.run(Math.min(count, plan.orderedCount), {plan, fetch, takenCount: wanted})
+      return OrderedPeek.run(Math.min(count, plan.orderedCount), {
+        plan,
+        fetch,
+        takenCount: wanted,
+        maxCount: maxOrderedCount,
+      })
     }
     const peek = await this.#read((client) => withPeeks(client, context, plan, (run) => peekInOrder(client, run)))
     if (peek) this.#record(peek, plan)

@@ -246,6 +246,20 @@ describe('a quorum queue with redelivered messages', () => {
     else expect([countFetches(), outcome.stderr]).toEqual([1, expect.stringContaining('has used 10 of 20 requeues')])
   })
 
+  it.each([
+    [1000, /^$/],
+    [1001, /more than 1000 are redelivered/],
+  ])('yields all its messages to a move if they are %i, which warns %s', async (count, warning) => {
+    addQuorumQueue(1100, redelivered(count))
+    broker.addQueue('work')
+    const stderr = expect.stringMatching(warning)
+    expect(await run('-q', 'move_messages', 'jobs', 'work')).toEqual({
+      exitCode: 0,
+      stdout: '1100 messages moved\n',
+      stderr,
+    })
+  })
+
   it.each([0, 5, 30])('keeps its order in a summary if they are %i', async (count) => {
     addQuorumQueue(40, redelivered(count))
     const all = broker.getPayloads('jobs') ?? []
