@@ -321,7 +321,7 @@ describe.concurrent('a backup', () => {
     await rmqctl('declare_binding', 'amq.fanout', 'full')
     for (const name of ['jobs', 'full']) await fillQueue(broker, vhost, name, 5)
     const file = newPath()
-    await rmqctl('get_messages', 'jobs', '--output-file', file)
+    await rmqctl('get_messages', 'jobs', '--count=1', '--output-file', file)
     for (const destination of [
       ['--routing-key', 'brief'],
       ['--routing-key', 'full'],
