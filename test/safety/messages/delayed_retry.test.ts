@@ -150,6 +150,8 @@ describe.runIf(isVersionAtLeast('4.4')).concurrent('messages that a publisher ha
       await addJobs(vhost, 2, {'x-delayed-retry-type': 'disabled'})
       const headers = {'x-opt-delivery-time': {'!': 'long', value: Date.now() + 600_000}}
       await fillQueue(broker, vhost, 'jobs', 3, {headers})
+      // Unlike a backup, a move does not wait for the tick.
+      if (line.startsWith('move')) await awaitCounts(vhost, 2, 3)
       const stderr = expect.stringContaining('3 messages are delayed')
       expect(await rmqctl(...line.split(' '))).toMatchObject({exitCode: 3, stderr})
       await awaitCounts(vhost, 0, 3)
