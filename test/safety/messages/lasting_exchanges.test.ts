@@ -33,7 +33,7 @@ describe.concurrent('the exchange QUEUE.rmqctl', () => {
       const move = async (...args: string[]) => (await rmqctl('move_messages', ...login, 'from', ...args)).exitCode
       expect(await move('to')).toBe(0)
       await fillQueue(broker, vhost, 'from', 3, {headers: {cause: 'bug'}})
-      expect([await move('full'), await move('to', '--header', 'cause=other')]).toEqual([3, 3])
+      expect([await move('full'), await move('to', '--header', 'cause=other')]).toEqual([3, 0])
       expect(await listLasting()).toEqual([])
       expect([await move('to', '--header', 'cause=bug'), await listLasting()]).toEqual([0, ['to.rmqctl']])
       // A peek does not cover so many, so they are all sorted, and return.
