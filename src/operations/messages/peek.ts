@@ -153,7 +153,7 @@ export const selectExceeded = ({risk, limit, uncounted}: PeekPlan, peeked: reado
   risk ? peeked.slice(uncounted).filter((message) => countRequeues(message) >= limit) : []
 
 /** How long to wait without progress. Consumers can keep the count of unacknowledged messages from falling back. */
-const requeueTimeoutMs = 5000
+export const requeueTimeoutMs = 5000
 
 /**
  * Runs a `request` that peeks at a classic queue, and waits until the messages are ready again. The broker responds before

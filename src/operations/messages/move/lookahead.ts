@@ -3,7 +3,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {ignoreError, TooLarge} from '../../../lib/errors.js'
 import {poll} from '../../../lib/poll.js'
 import {fetchDepth} from '../../state/counts.js'
-import {awaitingRequeues} from '../peek.js'
+import {awaitingRequeues, requeueTimeoutMs} from '../peek.js'
 import type {MoveRequest} from './request.js'
 import {maxSampleSize} from './sample.js'
 
@@ -13,9 +13,6 @@ import {maxSampleSize} from './sample.js'
  * @param peeked `undefined` if the API cannot return the messages
  */
 export type FindLoss = (peeked: messages.ReceivedMessage[] | undefined) => Promise<string | undefined>
-
-/** How long the source may take to requeue the messages that a shovel has prefetched beyond its chunk. */
-const requeueTimeoutMs = 5000
 
 /**
  * Checks the messages beyond the sample, by a peek before the chunk that would take them. This relies on their positions, so it
@@ -59,6 +56,7 @@ export class Lookahead {
   async #peek(count: number): Promise<messages.ReceivedMessage[] | undefined> {
     const {client} = this
     const {source, backlog} = this.request
+    // The last shovel has prefetched messages beyond its chunk.
     await poll(() => fetchDepth(client, source), {
       until: (depth) => depth.messages_unacknowledged <= backlog.messages_unacknowledged,
       intervalMs: 50,
