@@ -1,6 +1,7 @@
 import type {ReceivedMessage} from '../../client/api/messages/index.js'
 import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import type {Origins} from '../../operations/messages/move/origins.js'
+import {readQueueLength} from '../../operations/messages/ordered_peek.js'
 import {groupMessages} from '../../operations/messages/summary.js'
 import {fromJson} from '../../output/columns.js'
 import {alignColumns} from '../../output/layout.js'
@@ -9,7 +10,7 @@ import {escapeLineForTerminal} from '../../output/terminal.js'
 /** Formats the result of `get_messages --summary`. Each row has the totals too, so that no format hides a partial look. */
 export function formatMessageSummary(queue: string, received: readonly ReceivedMessage[], origins: Origins) {
   const groups = groupMessages(received, origins)
-  const totals = {inspected: received.length, ready: received.length + (received.at(-1)?.message_count ?? 0)}
+  const totals = {inspected: received.length, ready: readQueueLength(received)}
   const scope = totals.inspected < totals.ready ? `the first ${formatCount(totals.inspected)} of ` : ''
   const title = `Summary of ${scope}${formatQuantity(totals.ready, 'ready message')} in '${queue}'`
   const cells = groups.map(({messages, origin, requeueable, reason, routing_key: key, oldest, newest}) => [

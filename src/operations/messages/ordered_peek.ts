@@ -63,7 +63,7 @@ export class OrderedPeek {
   static async run(count: number, options: OrderedPeekOptions): Promise<OrderedPeek> {
     const peek = new OrderedPeek(options)
     const requested = await peek.#fetch(count)
-    peek.length = countReady(requested)
+    peek.length = readQueueLength(requested)
     await peek.#restoreOrder(requested.at(-1))
     return peek
   }
@@ -178,11 +178,11 @@ export const createOrderRefusal = (name: string, obstacle: string, outcome: stri
 async function findExceeded(plan: PeekPlan, fetched: readonly ReceivedMessage[]): Promise<ReceivedMessage[]> {
   const exceeded = selectExceeded(plan, fetched)
   if (exceeded.length === 0 || !exceeded.every((message) => mayBeInherited(plan, message))) return exceeded
-  return (await plan.recount?.().catch(ignoreError(ToolError))) === countReady(fetched) ? [] : exceeded
+  return (await plan.recount?.().catch(ignoreError(ToolError))) === readQueueLength(fetched) ? [] : exceeded
 }
 
 /** Returns how many messages were ready before a fetch. */
-export const countReady = (fetched: readonly ReceivedMessage[]): number =>
+export const readQueueLength = (fetched: readonly ReceivedMessage[]): number =>
   fetched.length + (fetched.at(-1)?.message_count ?? 0)
 
 /** From RabbitMQ 4.3, a peek raises only `x-acquired-count`. */

@@ -3,7 +3,7 @@ import * as messages from '../../../client/api/messages/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {AlreadyReported, HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {pluralize} from '../../../lib/text.js'
-import {countReady, createOrderRefusal, fingerprintMessage, OrderedPeek} from '../ordered_peek.js'
+import {createOrderRefusal, fingerprintMessage, OrderedPeek, readQueueLength} from '../ordered_peek.js'
 import {findPeekDelay, type Peek, type PeekPlan} from '../peek.js'
 import {BackupFileError} from './backup_file.js'
 import {createLossError} from './exceeded_messages.js'
@@ -199,7 +199,7 @@ export class Drain {
 
   async #get(count: number, ackMode: messages.AckMode): Promise<Received[]> {
     const fetched = await messages.get(this.#client, this.#options, {count, ackMode})
-    if (!Number.isFinite(this.#count)) this.#count = countReady(fetched)
+    if (!Number.isFinite(this.#count)) this.#count = readQueueLength(fetched)
     return fetched
   }
 
