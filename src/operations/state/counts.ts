@@ -230,6 +230,14 @@ async function fetchCounts(client: HttpClient, vhost: string, names: string[], s
 export const isSameDepth = (a: QueueDepth, b: QueueDepth): boolean =>
   a.messages === b.messages && a.messages_ready === b.messages_ready
 
+/**
+ * Returns how many messages clients hold. If all `reported` messages are ready, the last tick has only caught a peek.
+ *
+ * @param readyCount the current number of ready messages, from a peek
+ */
+export const countHeld = (reported: QueueDepth, readyCount: number): number =>
+  reported.messages === readyCount ? 0 : reported.messages_unacknowledged
+
 /** Returns the number of ready messages in a queue. */
 export async function fetchMovableCount(client: HttpClient, queue: ResourceRef): Promise<number> {
   return (await fetchFreshDepth(client, queue)).messages_ready

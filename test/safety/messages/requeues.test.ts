@@ -71,11 +71,9 @@ describe.concurrent('requeue_messages', () => {
       const outcomes = await Promise.all([1, 2, 3].map(() => rmqctl('requeue_messages', 'dead')))
       expect(outcomes.filter(({exitCode}) => exitCode !== 3)).toEqual([])
       const rest = "10 messages remained in 'dead'\n"
-      expect(outcomes.map(({stdout}) => stdout).sort()).toEqual([
-        rest,
-        rest,
-        `200 messages requeued to 'jobs'\n${rest}`,
-      ])
+      // The last tick of a quorum queue may have caught the shovel of another requeue, which looks like a client.
+      const outputs = outcomes.map(({stdout}) => stdout.replace(/of the \d+ messages processed/, 'messages'))
+      expect(outputs.sort()).toEqual([rest, rest, `200 messages requeued to 'jobs'\n${rest}`])
       expect(await drainQueue(broker, vhost, 'jobs')).toEqual(numbers(200))
     })
 

@@ -5,7 +5,7 @@ import {maxOf} from '../../../lib/numbers.js'
 import {pluralize} from '../../../lib/text.js'
 import type {Queue} from '../../../model/queue.js'
 import type {Context} from '../../../output/context.js'
-import {fetchDepth} from '../../state/counts.js'
+import {countHeld, fetchDepth} from '../../state/counts.js'
 import {describeDisorder, maxRotatedCount, OrderedPeek} from '../ordered_peek.js'
 import {awaitingRequeues, costsAttempts, countRequeues, findPeekDelay, type Peek, type PeekPlan} from '../peek.js'
 import {createLossError, returnExceeded} from './exceeded_messages.js'
@@ -76,10 +76,10 @@ export async function lookAtMessages(client: HttpClient, {io, shutdown}: Context
   const removeHook = plan.risk && shutdown.addHook(async () => void (await request))
   const look = await request.finally(removeHook)
   if (obstacle) client.warn(describeDisorder(queue.name, obstacle))
-  // If all reported messages are ready, the last tick has only caught an earlier look.
-  if (reported?.messages_unacknowledged && reported.messages !== look.length)
+  const heldCount = reported ? countHeld(reported, look.length) : 0
+  if (heldCount > 0)
     client.warn(
-      `consumers hold ${pluralize(reported.messages_unacknowledged, 'message')} of '${queue.name}', which a look cannot see until they stop.`,
+      `consumers hold ${pluralize(heldCount, 'message')} of '${queue.name}', which a look cannot see until they stop.`,
     )
   return {received: look.selectFirst(count), counted: [...counted], lostCount}
 }

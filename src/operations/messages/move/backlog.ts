@@ -4,7 +4,7 @@ import {clock} from '../../../lib/clock.js'
 import {ignoreError} from '../../../lib/errors.js'
 import {pluralize} from '../../../lib/text.js'
 import type {Context} from '../../../output/context.js'
-import {fetchDepth, fetchFreshDepth, isSameDepth, type QueueDepth} from '../../state/counts.js'
+import {countHeld, fetchDepth, fetchFreshDepth, isSameDepth, type QueueDepth} from '../../state/counts.js'
 import {countWithheld, describeDelayed} from '../../state/delayed_messages.js'
 import {readAlone} from './claim.js'
 import {type Sample, Sampler} from './sample.js'
@@ -54,7 +54,7 @@ export async function countBacklog(
     const isPeeked = Number.isFinite(wanted) || (!hasDelayed && reported.messages <= maxPeekedCount)
     const ready = isPeeked ? await sampler.countReady() : undefined
     if (ready !== undefined && (ready >= wanted || !hasDelayed)) {
-      const messages = ready + reported.messages - reported.messages_ready
+      const messages = ready + countHeld(reported, ready) + countWithheld(reported)
       // No other message takes the place of a wanted one that the peek has pushed out.
       const movable = sampler.exceededCount > 0 ? Math.min(ready, Math.max(0, wanted - sampler.exceededCount)) : ready
       return {...toBacklog({...reported, messages, messages_ready: movable}), reported}

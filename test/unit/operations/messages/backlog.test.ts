@@ -41,6 +41,19 @@ it.each([0, 200])('a requeue of an empty quorum queue whose last count is %i doe
   expect([listWaits(), broker.startedShovels, broker.leftovers]).toEqual([[], [], []])
 })
 
+it.each([
+  [3, "0 messages remained in 'a'"],
+  [5, "0 of the 3 messages processed remained in 'a'"],
+])(
+  'a requeue of 3 messages, of which the last tick has reported %i and 2 of them held, says: %s',
+  async (count, line) => {
+    broker.addQueue('b', [], {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'a'})
+    const queue = broker.addQueue('a', createMessages(3, {'x-last-death-queue': 'b'}), quorum)
+    queue.overrides = {messages: count, messages_ready: count - 2, messages_unacknowledged: 2}
+    expect((await run('-q', 'requeue_messages', 'a', '--yes')).stdout).toBe(`3 messages requeued to 'b'\n${line}\n`)
+  },
+)
+
 describe('a move out of a quorum queue', () => {
   it.each(['1', '2', '3'])('waits for no tick with --count %s', async (count) => {
     await move('--count', count)
