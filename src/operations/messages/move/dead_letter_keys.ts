@@ -27,6 +27,17 @@ export interface DeadLetterKeys {
 }
 
 /**
+ * A `KeyRoute` repeats each binding, and the default exchange has one for every queue. So beyond this number, it gets only the
+ * keys of the sample, and the messages with other keys wait for the next move.
+ */
+const maxRepeatedBindings = 500
+
+const toCandidates = (keys: readonly string[], bound: readonly Messages[]): Messages[] => [
+  ...keys.map((routingKey) => ({routingKey})),
+  ...(bound.length > maxRepeatedBindings ? [] : bound),
+]
+
+/**
  * Checks that the dead-letter exchange of the destination routes the keys in the sample, or the one that replaces them.
  *
  * @returns the route, if messages beyond the sample may have a key that it drops
@@ -91,7 +102,7 @@ async function fetchDeadLetterKeys(
     queue,
     exchange,
     isRouted: async (routingKey) => routes({routingKey}),
-    listRouted: async (keys) => [...keys.map((routingKey) => ({routingKey})), ...listBound()].filter(routes),
+    listRouted: async (keys) => toCandidates(keys, listBound()).filter(routes),
     isKeyedByName: routes({routingKey: queue}),
   }
 }
@@ -100,8 +111,11 @@ const toDefaultExchangeKeys = (client: HttpClient, vhost: string, queue: string)
   queue,
   exchange: '',
   isRouted: async (name) => (await queues.exists(client, vhost, name).catch(ignoreError(InvalidName))) === true,
-  listRouted: async () =>
-    (await queues.list(client, vhost, ['name'], {source: 'metadata'})).map(({name}) => ({routingKey: name})),
+  async listRouted(keys) {
+    const names = new Set((await queues.list(client, vhost, ['name'], {source: 'metadata'})).map(({name}) => name))
+    const bound = [...names].map((routingKey) => ({routingKey}))
+    return toCandidates([...names.intersection(new Set(keys))], bound)
+  },
   isKeyedByName: false,
 })
 

@@ -69,6 +69,37 @@ describe('a move of messages whose routing keys no peek shows', () => {
     expect([listKeys('a'), lengths(), broker.getPayloads('late')]).toEqual([['lost'], [1, 36, 0], []])
   })
 
+  describe.each(['dlx', ''])('with many bindings of the exchange "%s"', (exchange) => {
+    const countBindings = () => broker.writes.filter((request) => request.startsWith('POST /bindings')).length
+    function bindMany(count: number) {
+      broker.addQueue('b', [], {'x-dead-letter-exchange': exchange})
+      for (let index = 0; index < count; index++) broker.bind('dlx', broker.addQueue(`q${index}`).name, `q${index}`)
+      fill(['q7', 'dead'])
+    }
+
+    it('moves all messages at once if there are 400', async () => {
+      bindMany(400)
+      expect([(await move()).exitCode, lengths()]).toEqual([0, [0, 37, 0]])
+    })
+
+    it('repeats only those of the sample if there are 600, and moves the other messages next time', async () => {
+      bindMany(600)
+      expect([(await move()).exitCode, listKeys('a')]).toEqual([3, ['q7']])
+      expect(countBindings()).toBeLessThan(10)
+      expect([(await move()).exitCode, lengths()]).toEqual([0, [0, 37, 0]])
+    })
+  })
+
+  it.each([
+    [4, [], 69, [35, 0, 0]],
+    [5, [], 0, [0, 35, 0]],
+    [3, ['--routing-key=dead'], 0, [0, 35, 0]],
+  ])('beside three queues, under a max-queues of %i and with %j, exits with %i', async (limit, options, code, left) => {
+    fill([])
+    broker.on(/^GET \/vhost-limits/, () => [200, [{vhost: '/', value: {'max-queues': limit}}]])
+    expect([(await move(...options)).exitCode, lengths(), broker.leftovers]).toEqual([code, left, []])
+  })
+
   it('moves a message once if one of its routes ends nowhere', async () => {
     fill([])
     bindExchange('dlx', 'next', 'dead')
