@@ -42,7 +42,7 @@ export function toStagingPolicy(moveName: string) {
  * a message with its own TTL expires in them.
  *
  * @param needs without the queue for the messages that `options.filter` does not select
- * @throws ToolError as `StagedRoute.openStaged` does
+ * @throws ToolError as `SortingRoute.openStaged` does
  */
 export async function planStagingQueues(
   client: HttpClient,

@@ -1,0 +1,157 @@
+import * as policies from '../../../client/api/policies/index.js'
+import * as queues from '../../../client/api/queues/index.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {clock, sleepUntil} from '../../../lib/clock.js'
+import {mapConcurrently} from '../../../lib/parallel.js'
+import {canCheckPermissions, preflight} from '../../preflight.js'
+import {newQuorumQueueDelayMs, type ResourceRef} from '../../state/counts.js'
+import {assertMayDeliver, chooseLastingExchange} from '../lasting_exchange.js'
+import {type HeaderFilter, listCombinations, toMatchArguments} from './header_filter.js'
+import {assertSurvivesNodeFailure} from './node_failures.js'
+import type {Pacer} from './pacer.js'
+import {type BindingDestination, TemporaryRoute} from './route.js'
+import {planStagingQueues, type QueueNeeds, type StagingOptions, toStagingPolicy} from './staging_plan.js'
+import {
+  type Staging,
+  type StagingQueue,
+  type Transfer,
+  type TransferTarget,
+  toQueueTarget,
+  toStagingPrefix,
+} from './staging_queues.js'
+
+/** `unselected` messages do not match --header. `unmatched` messages have no origin to be requeued to. */
+export type ReturnReason = 'unselected' | 'unmatched'
+
+export interface Layout extends QueueNeeds {
+  /** The type of the temporary exchange that sorts messages into the staging queues. */
+  type: string
+  /** The suffix, such as `unsorted`, of an alternate exchange for `SortingRoute.sortingExchange`. */
+  alternate?: string
+}
+
+/** A staging queue and its destination. */
+export interface Lane extends Omit<Transfer, 'count'> {
+  /** Whether the destination was checked for message loss before the move. If not, each delivery checks it. */
+  isChecked: boolean
+}
+
+/** The temporary objects of a `StagedRoute`: the exchanges that sort the messages, and a staging queue for each destination. */
+export abstract class SortingRoute extends TemporaryRoute {
+  /** The temporary exchange that routes messages to the staging queues. With --header, it gets only the matching messages. */
+  protected readonly sortingExchange: string
+  protected readonly staging: Staging
+  protected readonly lanes: Lane[] = []
+  protected readonly returnLanes = new Map<ReturnReason, Lane>()
+  /**
+   * The `clock.now()` time from which the staging queues may be relied on. In its first second, a quorum queue may lose all
+   * its messages if the broker is killed.
+   */
+  protected durableAt = 0
+  readonly #client: HttpClient
+  readonly #options: StagingOptions
+  #declaration!: queues.QueueDeclaration
+
+  constructor(client: HttpClient, source: ResourceRef, options: StagingOptions) {
+    super(client, source, source.vhost)
+    this.#client = client
+    this.#options = options
+    this.staging = {source, name: this.name, shovelName: this.name, queues: []}
+    this.sortingExchange = options.filter ? `${this.name}-selected` : this.name
+  }
+
+  override get targetCount(): number {
+    return this.lanes.length
+  }
+
+  /** The pacer of the deliveries. Any other serves the chunks out of the source. */
+  protected get deliveryPacer(): Pacer | undefined {
+    return this.#options.pacer?.isStaged ? this.#options.pacer : undefined
+  }
+
+  /**
+   * Declares the exchanges that filter and sort the messages, and calls `complete` to add the staging queues and their
+   * bindings.
+   *
+   * @throws ToolError (2) if an operator policy could make a staging queue lose messages, or if the source queue could
+   *   not take back the messages that --header does not match; (69) if the staging queues exceed `max-queues`
+   */
+  protected async openStaged({type, alternate, ...needs}: Layout, complete: () => Promise<unknown>): Promise<void> {
+    const {filter} = this.#options
+    this.#declaration = await planStagingQueues(this.#client, this.staging, this.#options, needs)
+    await this.#assertMessagesCanReturn()
+    const properties = alternate === undefined ? {} : {alternateExchange: `${this.name}-${alternate}`}
+    await this.open(async () => {
+      // A later move deletes the entry exchange to stop this one, so it must exist before all other objects.
+      if (filter) {
+        await this.addExchange('headers', {alternateExchange: `${this.name}-unselected`})
+        await this.addExchange(type, {...properties, suffix: 'selected'})
+      } else await this.addExchange(type, properties)
+      await policies.set(this.#client, 'policies', this.vhost, toStagingPrefix(this.name), toStagingPolicy(this.name))
+      if (filter) await this.#addFilter(filter)
+      await complete()
+      // The staging queues of a paced move can outlive a node that the source shares with a destination.
+      if (this.deliveryPacer && !this.#options.isLossAllowed)
+        await mapConcurrently(this.lanes, ({from, to}) => assertSurvivesNodeFailure(this.#client, from, to))
+      await sleepUntil(this.durableAt)
+    })
+  }
+
+  async #addFilter(filter: HeaderFilter): Promise<void> {
+    await this.addReturnPath('unselected')
+    for (const headers of listCombinations(filter))
+      await this.bind(this.name, {name: this.sortingExchange, type: 'exchange'}, '', toMatchArguments(headers))
+  }
+
+  /** Declares and returns the staging queue for one destination. */
+  protected async addTarget(to: TransferTarget, {isChecked}: Pick<Lane, 'isChecked'>): Promise<BindingDestination> {
+    const from = await this.addStagingQueue()
+    this.lanes.push({from, to, isChecked})
+    return {name: from.name, type: 'queue'}
+  }
+
+  /** Declares an exchange and a staging queue for the messages that return to the source. */
+  protected async addReturnPath(reason: ReturnReason): Promise<void> {
+    const from = await this.addStagingQueue()
+    // New messages may take the room that these have left in the source.
+    this.returnLanes.set(reason, {from, to: toQueueTarget(this.staging.source, 'return'), isChecked: false})
+    await this.bind(await this.addExchange('fanout', {suffix: reason}), {name: from.name, type: 'queue'})
+  }
+
+  protected async addStagingQueue(): Promise<StagingQueue> {
+    const name = `${toStagingPrefix(this.name)}-${this.staging.queues.length}`
+    const queue = {vhost: this.vhost, name, type: String(this.#declaration.arguments['x-queue-type'])}
+    this.staging.queues.push(queue)
+    await queues.declare(this.#client, this.vhost, name, this.#declaration)
+    if (queue.type === 'quorum') this.durableAt = clock.now() + newQuorumQueueDelayMs
+    return queue
+  }
+
+  /**
+   * Declares a queue for copies of the staged messages. rmqctl reads their headers, so that it need not requeue the
+   * originals.
+   *
+   * The queue has the same type as the staging queues, so that it survives the same node failures. It has no length
+   * limit or dead-letter exchange, because a rejected or dead-lettered copy would result in a duplicate message.
+   */
+  protected async addQueueForCopies(): Promise<StagingQueue> {
+    const name = `${toStagingPrefix(this.name)}-copies`
+    const type = String(this.#declaration.arguments['x-queue-type'])
+    await this.addDisposableQueue(name, {...this.#declaration, arguments: {'x-queue-type': type}})
+    return {vhost: this.vhost, name, type}
+  }
+
+  /** Checks the permissions for the lasting exchange of the source, by testing them if they cannot be read. */
+  async #assertMessagesCanReturn(): Promise<void> {
+    const {source} = this.staging
+    const {vhost} = this
+    if (!(await canCheckPermissions(this.#client, vhost))) return assertMayDeliver(this.#client, source)
+    const {name} = await chooseLastingExchange(this.#client, source)
+    const permissions = [
+      {vhost, access: 'configure', name},
+      {vhost, access: 'read', name},
+      {vhost, access: 'write', name: source.name},
+    ] as const
+    await preflight(this.#client, {purpose: `bind '${source.name}' to '${name}'`, permissions})
+  }
+}
