@@ -78,6 +78,24 @@ describe('move_messages', () => {
       expect(new Set(contents().b).size).toBe(2500)
     })
 
+    it.each([
+      ['the sorting shovel has left', 'a', expect.stringContaining("'a' holds 50 messages more than expected")],
+      ['come back after their delivery', 'staging', ''],
+    ])('on a staged route, looks for duplicates among 50 messages that %s', async (_, from, stderr) => {
+      broker.addQueue('a', createMessages(100, {kind: 'x'}))
+      let source = ''
+      broker.on(/^PUT \/parameters\/shovel/, (body) => {
+        source = Object(body).value['src-queue']
+      })
+      broker.on(/^GET \/parameters\/shovel/, () => {
+        if (from === 'a' ? source === 'a' : source.includes(from))
+          broker.queues.get('a')?.messages.push(...createMessages(50))
+        source = ''
+      })
+      expect(await run('-q', 'move_messages', 'a', 'b', '--header', 'kind=x')).toMatchObject({exitCode: 0, stderr})
+      expect([contents().a?.length, contents().b?.length]).toEqual([50, 100])
+    })
+
     it('deletes its shovel at the timeout, and reports its progress', async () => {
       broker.on(/^PUT \/parameters\/shovel/, (_, [, name = '']) => {
         broker.queues.get('a')?.messages.splice(0, 700)

@@ -5,11 +5,12 @@ import type {Guard} from '../../../client/http/guards.js'
 import {repeatAfterDelay, untilWritten} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
 import {ignoreError, ToolError} from '../../../lib/errors.js'
+import {poll} from '../../../lib/poll.js'
 import {pluralize} from '../../../lib/text.js'
 import {QueueUnavailable} from '../../../model/queue_counts.js'
 import type {Io} from '../../../output/io.js'
 import type {Requirements} from '../../preflight.js'
-import {fetchDepth, fetchRejectedCount, type InitialDepths} from '../../state/counts.js'
+import {fetchDepth, fetchRejectedCount, type InitialDepths, type QueueDepth} from '../../state/counts.js'
 import {generateMoveName} from '../../temporary.js'
 import {type Backlog, fetchSourceDepth} from './backlog.js'
 import {raiseDeliveryLimit, restoreDeliveryLimit} from './delivery_limit.js'
@@ -160,8 +161,7 @@ class Move {
     await this.#countRejected()
     const isKnown = backlog.messages_unacknowledged === 0 && backlog.sampler.hasKnownAttempts && result.rejected === 0
     this.mayRequeueAtLimit = result.moved < backlog.messages && !isKnown
-    if (queue && source.type === 'classic')
-      await warnOfSurplus(this.client, this.io, source, this.initial.source.messages - result.moved)
+    if (queue) await warnOfSurplus(this.client, this.io, source, this.initial.source, result.moved)
   }
 
   /**
@@ -246,14 +246,19 @@ class Move {
       if (this.#capacity < size) throw new CapacityShrank()
     })
     const chunk = {source, route, routingKey, signal, size, shovelName, onProgress, initialDepth, isCancellable}
-    const outcome = await route
-      .carry(() => moveChunk(client.withGuard(guard), {...chunk, minPrefetchCount}), signal)
-      .catch(async (error) => {
-        // If the queue was deleted, the original error names only the exchange in front of it.
-        if (queue && !(await queues.exists(client, queue.vhost, queue.name)))
-          throw queues.notFoundError(queue.vhost, queue.name)
-        throw error
-      })
+    const runShovel = async () => {
+      const outcome = await moveChunk(client.withGuard(guard), {...chunk, minPrefetchCount})
+      // Once staged messages are delivered, they may fail again and return to the source.
+      const isStaged = !queue && !outcome.wasDisrupted && !outcome.isStarved && !outcome.wasCancelled
+      if (isStaged) await warnOfSurplus(client, this.io, source, depth, size).catch(ignoreError(ToolError))
+      return outcome
+    }
+    const outcome = await route.carry(runShovel, signal).catch(async (error) => {
+      // If the queue was deleted, the original error names only the exchange in front of it.
+      if (queue && !(await queues.exists(client, queue.vhost, queue.name)))
+        throw queues.notFoundError(queue.vhost, queue.name)
+      throw error
+    })
     // Publishers make the estimate for a cancelled shovel too low.
     const removed = outcome.wasCancelled ? initialDepth.messages - (await fetchDepth(client, source)).messages : size
     return {outcome, moved: Math.min(size, Math.max(0, removed))}
@@ -281,9 +286,16 @@ class Move {
 }
 
 /** Surplus messages are either new, or duplicates whose acknowledgements the source has missed. */
-async function warnOfSurplus(client: HttpClient, io: Io, source: MoveSource, expectedCount: number): Promise<void> {
-  const surplus = (await fetchDepth(client, source)).messages - expectedCount
-  if (surplus > 0 && (await mayMissAcknowledgements(client, source)))
+async function warnOfSurplus(client: HttpClient, io: Io, source: MoveSource, before: QueueDepth, moved: number) {
+  if (!(await mayMissAcknowledgements(client, source))) return
+  const countSurplus = ({messages}: QueueDepth) => messages - (before.messages - moved)
+  const settled = await poll(() => fetchDepth(client, source), {
+    until: (depth) => countSurplus(depth) <= 0 || depth.messages_unacknowledged <= before.messages_unacknowledged,
+    intervalMs: 50,
+    timeoutMs: 1000,
+  })
+  const surplus = countSurplus(settled)
+  if (surplus > 0)
     io.warn(
       `Warning: '${source.name}' holds ${pluralize(surplus, 'message')} more than expected. Unless they were published during the move, they are duplicates of moved messages.`,
     )
