@@ -297,6 +297,8 @@ const capabilities = {
   nativeAmqp10: {since: '4.0', source: 'release notes of 4.0.1'},
   /** An `x-death` header that a client publishes does not count when the broker looks for a dead-letter cycle. */
   ignoredDeathHeader: {since: '4.0', source: 'seen on 3.13.7 and 4.2.5'},
+  /** A message may have another `delivery_mode` than 1 or 2, and is then transient. */
+  anyDeliveryMode: {since: '3.13', source: 'mc_amqpl.erl'},
   /** The leaders of a super stream are balanced by default. */
   balancedStreamLeaders: {since: '3.12', source: 'rabbit_stream_manager.erl'},
   /**

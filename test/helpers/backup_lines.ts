@@ -45,13 +45,16 @@ export const invalidFields: [fields: string, reason: string][] = [
 /** The extremes that every broker accepts. */
 export const validFields: string[] = [
   '"properties":[]',
-  withProperties('"priority":255,"delivery_mode":0,"timestamp":18446744073709551615'),
+  withProperties('"priority":255,"delivery_mode":1,"timestamp":18446744073709551615'),
   withProperties('"priority":0,"timestamp":-1,"user_id":"guest"'),
   withProperties(`"expiration":"315360000000","message_id":"${long(255)}"`),
   withProperties('"expiration":"+060000","headers":[]'),
   withHeaders(`"${long(255)}":"${long(256)}","a":[9223372036854775807,-9223372036854775808,1.0,"😀"],"CC":[]`),
   '"payload_encoding":"base64","payload":"YW Jj\\nYQ=="',
 ]
+
+/** A field that a broker refuses only before 3.13. */
+export const otherDeliveryMode: string = withProperties('"delivery_mode":0')
 
 /** Fields that a broker refuses only from 4.3.9 and 4.4.2 on. */
 export const longKeyFields: string[] = [

@@ -1,5 +1,5 @@
 import {expect} from 'vitest'
-import {longKeyFields, toBackupLine, validFields} from '../../helpers/backup_lines.js'
+import {longKeyFields, otherDeliveryMode, toBackupLine, validFields} from '../../helpers/backup_lines.js'
 import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
 import {it} from '../../helpers/live/isolated_vhost.js'
 import {drainQueue} from '../../helpers/live/queue_messages.js'
@@ -21,10 +21,12 @@ it('publishes nothing of a backup with an invalid property', async ({isolatedVho
   expect(await drainQueue(broker, vhost, 'q')).toEqual([])
 })
 
-it('restores all or nothing of a backup with long keys, depending on the version', async ({isolatedVhost}) => {
+it('restores all or nothing of a backup with long keys or another delivery mode, depending on the version', async ({
+  isolatedVhost,
+}) => {
   const {rmqctl, declare} = isolatedVhost
   await declare('q')
-  for (const fields of longKeyFields) {
+  for (const fields of [...longKeyFields, otherDeliveryMode]) {
     const {exitCode, stderr} = await rmqctl('publish_message', '--from', toFile(['"properties":[]', fields]))
     expect([0, 65], stderr).toContain(exitCode)
   }

@@ -28,6 +28,9 @@ export async function describeInvalid(client: HttpClient, message: Message): Pro
     (await nodeSupports(client, 'routingKeyLimits'))
   )
     return 'a routing_key of over 255 bytes, or over 16 KiB of keys in CC and BCC'
+  const {delivery_mode: mode = 1} = properties
+  if (mode !== 1 && mode !== 2 && !(await nodeSupports(client, 'anyDeliveryMode')))
+    return `the delivery_mode ${toCanonicalJson(mode)}, which must be 1 or 2`
   if (properties.user_id === undefined) return undefined
   const {name, tags} = await session.whoami(client)
   if (properties.user_id === name || session.parseTags(tags).includes('impersonator')) return undefined

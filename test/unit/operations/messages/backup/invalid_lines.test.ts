@@ -1,5 +1,11 @@
 import {describe, expect, it} from 'vitest'
-import {invalidFields, longKeyFields, toBackupLine, validFields} from '../../../../helpers/backup_lines.js'
+import {
+  invalidFields,
+  longKeyFields,
+  otherDeliveryMode,
+  toBackupLine,
+  validFields,
+} from '../../../../helpers/backup_lines.js'
 import {writeDefinitionsFile} from '../../../../helpers/definitions_file.js'
 import {FakeDirectory} from '../../../../helpers/fake_directory.js'
 import {mockNetwork} from '../../../../helpers/network.js'
@@ -52,6 +58,13 @@ describe('the second line of a backup', () => {
     expect([(await restore(fields)).exitCode, broker.writes]).toEqual([65, []])
     createBroker('4.4.1')
     expect(await restore(fields)).toMatchObject({exitCode: 0})
+  })
+
+  it('may have another delivery mode than 1 or 2 only from 3.13', async () => {
+    const broker = createBroker('3.12.13')
+    expect([(await restore(otherDeliveryMode)).exitCode, broker.writes]).toEqual([65, []])
+    createBroker('3.13.7')
+    expect(await restore(otherDeliveryMode)).toMatchObject({exitCode: 0})
   })
 
   it('may have an invalid property that --property replaces', async () => {
