@@ -47,7 +47,8 @@ function createMatrix(sources: Record<string, string[]>) {
   }
 }
 
-describe('npm run test:matrix', () => {
+// A test starts up to three nested runs, each of which takes 20 seconds beside the brokers of the matrix.
+describe('npm run test:matrix', {timeout: 300_000}, () => {
   it('keeps the projects that ended before it was killed, and resumes with the others', () => {
     const matrix = createMatrix({
       // Sources of a nested run. The `it.skip` shows that a skipped test does not keep a project from passing.
