@@ -20,6 +20,18 @@ export const overridePriority = 1_000_000_000
 /** Whether a name is that of a staging queue. */
 export const isStagingQueue = (name: string): boolean => /^rmqctl-move(-[0-9a-z]+){3}-staging-\d+$/.test(name)
 
+/** Names the temporary queue or exchange of a replacement. The name is deterministic, so that a resuming command finds it. */
+export const temporaryObjectName = ({kind, name}: {kind: 'queue' | 'exchange'; name: string}): string =>
+  `${prefix}${kind}-${createHash('sha256').update(name).digest('hex').slice(0, 16)}`
+
+export const journalPurpose = 'replacing'
+
+/** The name prefix of the journal of a replacement. */
+export const journalPrefix = `${prefix}${journalPurpose}-`
+
+/** The name prefix of the copies that keep queues on their old settings while `apply` changes several policies. */
+export const temporaryPolicyPrefix = `${prefix}stand-in-`
+
 export const movePrefix = `${prefix}move-`
 
 /** The name prefix of the objects that link two clusters until a migration is finished. */

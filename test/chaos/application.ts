@@ -1,5 +1,5 @@
 import {setTimeout as sleep} from 'node:timers/promises'
-import {temporaryObjectName} from '../../src/operations/replace/item.js'
+import {temporaryObjectName} from '../../src/operations/temporary.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {drainQueue} from '../helpers/live/queue_messages.js'
 import {sendRequest} from '../helpers/live/requests.js'

@@ -1,5 +1,6 @@
 import {ToolError} from '../../lib/errors.js'
-import {type ReplacementItem, temporaryObjectName} from './item.js'
+import {temporaryObjectName} from '../temporary.js'
+import type {ReplacementItem} from './item.js'
 
 /** Thrown if a replacement and its rollback both failed. Running the command again resumes it. */
 export class IncompleteReplacementError extends ToolError {}

@@ -14,9 +14,10 @@ import {QueueUnavailable} from '../../model/queue_counts.js'
 import type {Exchange} from '../../model/topology.js'
 import type {ResourceRef} from '../state/counts.js'
 import {listAmqp10Publishers, readCounter} from '../state/publishers.js'
+import {temporaryObjectName} from '../temporary.js'
 import {copyBindings, copyMissingBindings, listBindingCopies} from './bindings.js'
 import {createIncompleteError, createRedeclaredError, LeaseLostError} from './errors.js'
-import {type AbortOutcome, type ReplacementItem, type ResourceDefinition, temporaryObjectName} from './item.js'
+import type {AbortOutcome, ReplacementItem, ResourceDefinition} from './item.js'
 
 interface ExchangeOptions {
   /** May throw to keep the old exchange. It runs before the deletion, and again if a retry delays that. */

@@ -11,8 +11,14 @@ import {keyOf} from '../../model/topology.js'
 import {type DiagnosticRule, type Finding, runRules, vhostSubject} from '../diagnostics/finding.js'
 import type {QueueSnapshot} from '../snapshot/history.js'
 import {listIfVisible, type Snapshot} from '../snapshot/snapshot.js'
-import {isRmqctlObject, isStagingQueue, isTemporary, isUnusedMovePolicy, toMoveNamePattern} from '../temporary.js'
-import {temporaryObjectName} from './item.js'
+import {
+  isRmqctlObject,
+  isStagingQueue,
+  isTemporary,
+  isUnusedMovePolicy,
+  temporaryObjectName,
+  toMoveNamePattern,
+} from '../temporary.js'
 import {
   describeJournal,
   describeUnknownFormat,

@@ -1,4 +1,3 @@
-import {createHash} from 'node:crypto'
 import type {BindingIdentity} from '../../client/api/bindings/index.js'
 import type {JsonObject} from '../../lib/json.js'
 import type {PendingRequest} from '../state/orphaned_queue.js'
@@ -42,10 +41,6 @@ export type ReplacementItem = {
 }
 
 export type ItemRef = Pick<ReplacementItem, 'kind' | 'vhost' | 'name'>
-
-/** Names an item's temporary queue or exchange. The name is deterministic, so that a resuming command finds it. */
-export const temporaryObjectName = ({kind, name}: Pick<ReplacementItem, 'kind' | 'name'>): string =>
-  `rmqctl-${kind}-${createHash('sha256').update(name).digest('hex').slice(0, 16)}`
 
 /** `changed` means that a queue had vanished, or that the object matches neither its old nor its new definition. */
 export type AbortOutcome = 'rolled back' | 'replaced' | 'changed'

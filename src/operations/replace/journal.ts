@@ -6,6 +6,7 @@ import {isObject, type Json} from '../../lib/json.js'
 import {formatList} from '../../lib/text.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
 import {type ChecksumStore, computeChecksum, createPolicyStore, createUserStore} from '../checksums.js'
+import {journalPrefix} from '../temporary.js'
 import type {ReplacementItem} from './item.js'
 import {decodeJournal} from './journal_encoding.js'
 import {isJournal, isJournalName, isName} from './journal_schema.js'
@@ -50,9 +51,6 @@ export interface UnusableJournal {
   /** What is wrong with the parameter, as a sentence that starts in lower case and has no final period. */
   problem: string
 }
-
-export const journalPurpose = 'replacing'
-export const journalPrefix = `rmqctl-${journalPurpose}-`
 
 /**
  * Reads the journals of replacements, sorted by name: `GET /api/global-parameters`. The result is empty for users who

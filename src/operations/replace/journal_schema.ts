@@ -1,7 +1,6 @@
 import {isAddressable} from '../../client/http/path.js'
 import {isObject, type Json, type JsonObject} from '../../lib/json.js'
-import {isRmqctlObject} from '../temporary.js'
-import {temporaryObjectName} from './item.js'
+import {isRmqctlObject, temporaryObjectName} from '../temporary.js'
 
 type Value = Json | undefined
 

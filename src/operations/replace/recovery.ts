@@ -6,9 +6,10 @@ import type {HttpClient} from '../../client/http/client.js'
 import {ToolError} from '../../lib/errors.js'
 import {toCanonicalJson} from '../../lib/json.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
+import {temporaryObjectName} from '../temporary.js'
 import {listBlockedUsers} from './block_clients.js'
 import {matchesExchange} from './exchange.js'
-import {type ItemRef, type ReplacementItem, temporaryObjectName} from './item.js'
+import type {ItemRef, ReplacementItem} from './item.js'
 import {
   checksumOf,
   describeJournal,

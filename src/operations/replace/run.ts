@@ -7,7 +7,7 @@ import {ToolError} from '../../lib/errors.js'
 import {omitUndefined} from '../../lib/json.js'
 import {ChecksumWriter, computeChecksum, createUserStore} from '../checksums.js'
 import type {ResourceRef} from '../state/counts.js'
-import {generateTemporaryName} from '../temporary.js'
+import {generateTemporaryName, journalPrefix, journalPurpose} from '../temporary.js'
 import {LeaseLostError} from './errors.js'
 import type {ReplacementItem} from './item.js'
 import {
@@ -18,8 +18,6 @@ import {
   findVerified,
   isEmptyJournal,
   type Journal,
-  journalPrefix,
-  journalPurpose,
   listJournals,
   type StoredJournal,
 } from './journal.js'

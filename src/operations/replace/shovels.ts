@@ -9,8 +9,8 @@ import {poll} from '../../lib/poll.js'
 import {removeShovel, waitForEarlierShovel} from '../messages/move/shovel.js'
 import type {ResourceRef} from '../state/counts.js'
 import {toEnd} from '../state/shovels.js'
-import {generateMoveName, isTemporary, toMoveNamePattern} from '../temporary.js'
-import {type ItemRef, temporaryObjectName} from './item.js'
+import {generateMoveName, isTemporary, temporaryObjectName, toMoveNamePattern} from '../temporary.js'
+import type {ItemRef} from './item.js'
 import {quoteName} from './journal.js'
 
 /** The runtime parameter of a dynamic shovel. Its value may contain passwords. */

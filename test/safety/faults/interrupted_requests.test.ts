@@ -1,6 +1,6 @@
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
+import {temporaryObjectName} from '../../../src/operations/temporary.js'
 
-import {temporaryObjectName} from '../../../src/operations/replace/item.js'
 import {callApi} from '../../helpers/broker/api.js'
 import {applySuggestion} from '../../helpers/live/doctor.js'
 import {makeLeaderless} from '../../helpers/live/leaderless_queue.js'

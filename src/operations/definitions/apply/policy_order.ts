@@ -1,7 +1,7 @@
 import {createHash} from 'node:crypto'
 import {groupBy} from '../../../lib/collections.js'
 import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
-import {temporaryPolicyPrefix} from '../kinds/policies.js'
+import {temporaryPolicyPrefix} from '../../temporary.js'
 import type {Change} from '../plan/plan.js'
 
 /**

@@ -2,6 +2,7 @@ import * as policies from '../../../client/api/policies/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import type {Policy} from '../../../model/policy.js'
+import {temporaryPolicyPrefix} from '../../temporary.js'
 import {itemSchema, type Kind, listAcrossVhosts} from './kind.js'
 import {findIntendedName, policyFields, policySettings} from './known_settings.js'
 import {parameterSchema} from './parameters.js'
@@ -10,9 +11,6 @@ import {toMap} from './values.js'
 
 const normalize = ({vhost, name, pattern, 'apply-to': applyTo = 'all', definition, priority = 0}: JsonObject) =>
   ({vhost, name, pattern, 'apply-to': applyTo, definition: toMap(definition), priority}) as JsonObject
-
-/** The name prefix of the copies that keep queues on their old settings while `apply` changes several policies. */
-export const temporaryPolicyPrefix = 'rmqctl-stand-in-'
 
 function createPolicyOperations(kind: policies.PolicyKind) {
   const set = (client: HttpClient, {vhost, name, ...policy}: JsonObject) =>

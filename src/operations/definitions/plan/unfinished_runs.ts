@@ -1,7 +1,7 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {formatList} from '../../../lib/text.js'
 import {type Risk, toRisk} from '../../../model/risks/risk.js'
-import {type ItemRef, temporaryObjectName} from '../../replace/item.js'
+import type {ItemRef} from '../../replace/item.js'
 import {describeJournal, isVerified, type Journal, quoteName, readJournals} from '../../replace/journal.js'
 import {describeOrphans} from '../../replace/lost_journal.js'
 import {
@@ -12,6 +12,7 @@ import {
   type UnfinishedRun,
 } from '../../replace/recovery.js'
 import {usesItem} from '../../replace/shovels.js'
+import {temporaryObjectName} from '../../temporary.js'
 import {binding, exchange, parameter, permission, queue, topicPermission, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, itemKeyOf} from '../kinds/kind.js'
 import {selectMatching} from './affected_state.js'

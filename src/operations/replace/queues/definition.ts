@@ -4,8 +4,9 @@ import {type JsonObject, omitFields, omitUndefined, toCanonicalJson} from '../..
 import type {QueueDefinition} from '../../../model/behaviour/settings.js'
 import type {Queue} from '../../../model/queue.js'
 import type {Retention} from '../../../model/retention.js'
+import {temporaryObjectName} from '../../temporary.js'
 import {createRedeclaredError} from '../errors.js'
-import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from '../item.js'
+import type {ReplacementItem, ResourceDefinition} from '../item.js'
 
 type ItemWithQueue = {item: ReplacementItem; queue?: Queue | undefined}
 

@@ -21,7 +21,8 @@ import {
   toRiskyPlan,
 } from '../../messages/move/delivery_limit.js'
 import {fetchCountIfKnown} from '../../state/counts.js'
-import {type ItemRef, temporaryObjectName} from '../item.js'
+import {temporaryObjectName} from '../../temporary.js'
+import type {ItemRef} from '../item.js'
 import type {ReplacementRun} from '../run.js'
 import {comparedFields, temporaryDeliveryLimit} from './definition.js'
 

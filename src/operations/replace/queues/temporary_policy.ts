@@ -1,8 +1,7 @@
 import * as policies from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
-import {overridePriority} from '../../temporary.js'
-import {temporaryObjectName} from '../item.js'
+import {overridePriority, temporaryObjectName} from '../../temporary.js'
 import type {ReplacementRun} from '../run.js'
 import {temporaryDeliveryLimit} from './definition.js'
 

@@ -8,7 +8,8 @@ import {
   LeftoverMessagesError,
 } from '../../../../src/operations/replace/errors.js'
 import {type ReplaceOptions, replaceAll} from '../../../../src/operations/replace/index.js'
-import {type ReplacementItem, temporaryObjectName} from '../../../../src/operations/replace/item.js'
+import type {ReplacementItem} from '../../../../src/operations/replace/item.js'
+import {temporaryObjectName} from '../../../../src/operations/temporary.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {createTestContext} from '../../../helpers/context.js'
 import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'

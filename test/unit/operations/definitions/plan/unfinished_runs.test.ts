@@ -19,9 +19,10 @@ import {
   planRecoveries,
 } from '../../../../../src/operations/definitions/plan/unfinished_runs.js'
 import {findInterrupted} from '../../../../../src/operations/replace/interrupted.js'
-import {type ReplacementItem, temporaryObjectName} from '../../../../../src/operations/replace/item.js'
+import type {ReplacementItem} from '../../../../../src/operations/replace/item.js'
 import {checksumOf, type Journal} from '../../../../../src/operations/replace/journal.js'
 import {areConflicting} from '../../../../../src/operations/replace/run.js'
+import {temporaryObjectName} from '../../../../../src/operations/temporary.js'
 import {useFakeClock} from '../../../../helpers/clock.js'
 import {writeDefinitionsFile} from '../../../../helpers/definitions_file.js'
 import {createMessages, FakeBroker} from '../../../../helpers/fake_broker.js'
