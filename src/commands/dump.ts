@@ -10,6 +10,7 @@ import {ToolError} from '../lib/errors.js'
 import {formatList} from '../lib/text.js'
 import {dump} from '../operations/definitions/export/dump.js'
 import {serializeDefinitions} from '../operations/definitions/export/serialize.js'
+import {assertNoReplacement} from '../operations/state/unfinished_replacements.js'
 
 const passwordComment = `\
 # Passwords are omitted: existing users keep theirs. To create a user, apply needs one, such as:
@@ -59,7 +60,7 @@ export default class Dump extends ApiCommand<typeof Dump> {
     const {file = '-'} = this.args
     const vhostName = this.explicitVhost
     const isJson = this.printer.formatterName === 'json' || /\.json$/i.test(file)
-    const {definitions, unreadable, variables} = await dump(this.client, vhostName)
+    const {definitions, unreadable, variables, unfiltered} = await dump(this.client, vhostName)
     warnOfUnwritable(this.client, definitions)
     const comment = isJson || !definitions.users ? '' : passwordComment
     const text = comment + (await serializeDefinitions(definitions, isJson))
@@ -71,5 +72,6 @@ export default class Dump extends ApiCommand<typeof Dump> {
       )
     if (variables.length > 0)
       this.io.warn(`Note: parameters contain secrets. Before diff or apply, set them in ${variables.join(', ')}.`)
+    assertNoReplacement(unfiltered, 'export', vhostName)
   }
 }

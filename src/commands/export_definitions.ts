@@ -13,6 +13,8 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import * as definitions from '../client/api/definitions/export.js'
 import {jsonToTerm} from '../lib/erlang/term.js'
 import {parse} from '../lib/json.js'
+import {withoutOwnItems} from '../operations/state/own_objects.js'
+import {assertNoReplacement, fetchJournals} from '../operations/state/unfinished_replacements.js'
 
 export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitions> {
   static override summary = 'Export users, virtual hosts, queues and all other definitions to a file'
@@ -68,10 +70,15 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
   /** Only --vhost narrows the export, because a default virtual host from the settings must not shrink a backup. */
   protected override async work() {
     const {file_path: path} = this.args
-    const exported = await definitions.exportAll(this.client, this.explicitVhost)
-    const text = await definitions.serializeExport(this.client, exported)
+    const {client, explicitVhost} = this
+    const [exported, journals] = await Promise.all([
+      definitions.exportAll(client, explicitVhost),
+      explicitVhost === undefined ? undefined : fetchJournals(client),
+    ])
+    const text = await definitions.serializeExport(client, withoutOwnItems(exported))
     if (path === '-' && this.printer.isPlain) await this.printer.printValue(jsonToTerm(parse(text)))
     else if (path === '-') this.io.print((await this.printer.format(text)).trimEnd())
     else await writeDefinitionsText(this.context, path, text)
+    assertNoReplacement({...exported, ...(journals && {global_parameters: journals})}, 'export', explicitVhost)
   }
 }

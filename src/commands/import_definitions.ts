@@ -10,7 +10,7 @@ import {
 } from '../cli/flags/definition_files.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import * as definitions from '../client/api/definitions/import.js'
-import {selectVhost} from '../client/api/definitions/items.js'
+import {getItems, selectVhost} from '../client/api/definitions/items.js'
 import {parseTags} from '../client/api/session/index.js'
 import {nodeSupports} from '../client/api/versions.js'
 import * as vhosts from '../client/api/vhosts/index.js'
@@ -20,6 +20,8 @@ import {isObject, type JsonObject} from '../lib/json.js'
 import {pluralize} from '../lib/text.js'
 import {describeMistakenTags} from '../model/user_tags.js'
 import {assertNoForeignUri} from '../operations/state/link_uris.js'
+import {withoutOwnItems} from '../operations/state/own_objects.js'
+import {assertNoReplacement} from '../operations/state/unfinished_replacements.js'
 import {renameOnlyVhost} from '../operations/state/vhost_export.js'
 
 export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitions> {
@@ -84,8 +86,8 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
   }
 
   protected override async work() {
-    const text = await readDefinitionsText(this.io, this.args.file_path)
-    const selected = await this.#selectDefinitions(await parseDefinitions(text))
+    const file = await parseDefinitions(await readDefinitionsText(this.io, this.args.file_path))
+    const selected = await this.#selectDefinitions(file)
     this.#size = Object.values(selected).flat().length
     const isUnchanged =
       this.flags['skip-if-unchanged'] &&
@@ -103,6 +105,8 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
     if (this.printer.isObjectFormat)
       this.io.print((await this.printer.format(termMap({node: await this.node.getName(), result: 'ok'}))).trimEnd())
     else if (message) await this.printer.printValue(message)
+    const isListed = getItems(file, 'vhosts').some(({name}) => name === this.explicitVhost)
+    assertNoReplacement(file, 'import', isListed ? this.explicitVhost : undefined)
   }
 
   #reportMistakenTags({users}: JsonObject): void {
@@ -115,7 +119,9 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
     }
   }
 
-  async #selectDefinitions(all: JsonObject): Promise<JsonObject> {
+  async #selectDefinitions(file: JsonObject): Promise<JsonObject> {
+    definitions.assertNotForApply(file)
+    const all = withoutOwnItems(file)
     const {explicitVhost: name} = this
     if (name === undefined) {
       definitions.assertHasVhosts(all)

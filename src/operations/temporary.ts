@@ -37,6 +37,9 @@ export const movePrefix = `${prefix}move-`
 /** The name prefix of the objects that link two clusters until a migration is finished. */
 export const migrationPrefix = `${prefix}migrate-`
 
+/** The name of the exchange that marks a virtual host as migrating, on both clusters. */
+export const markerName = `${migrationPrefix}marker`
+
 /** The name prefix of the queue of `trace_tail`, which expires by itself. */
 export const tapPrefix = `${prefix}trace-`
 

@@ -15,6 +15,7 @@ const banner = `Exporting definitions in JSON to a file at "${file}" ...`
 
 const get = () => management().get('/api/definitions')
 const vhosts = () => management().get('/api/vhosts').query({columns: 'name,metadata', disable_stats: 'true'})
+const journals = () => management().get('/api/global-parameters')
 const queue = (name: string, type?: string) => ({
   name,
   vhost: 'orders',
@@ -112,6 +113,7 @@ describe('export_definitions', () => {
     mockOverview('3.10.8')
     management().get('/api/vhosts/orders').query(true).reply(200, metadata[1])
     management().get('/api/definitions/orders').query(true).reply(status, body)
+    journals().reply(200, [])
     if (body !== vhostExport) get().reply(200, definitions)
     const {exitCode, stdout} = await run('export_definitions', '-p', 'orders', '-')
     expect({exitCode, ...JSON.parse(stdout)}).toEqual({
@@ -143,6 +145,7 @@ describe('export_definitions', () => {
 
   it('fails for an unknown virtual host, and keeps the file', async () => {
     writeFileSync(file, 'old')
+    journals().reply(200, [])
     management().get('/api/vhosts/nope').query(true).reply(404, notFound)
     management().get('/api/definitions/nope').query(true).reply(400, {error: 'bad_request', reason: 'vhost_not_found'})
     expect(await run('export_definitions', '-q', '-p', 'nope', file)).toEqual({

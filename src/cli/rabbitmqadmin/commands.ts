@@ -16,7 +16,7 @@ import {reportIfInterrupted} from '../../operations/state/topic_bindings.js'
 import {assertComplete} from '../lists/all_vhosts.js'
 import {type AdminRequestBody, expandPathTemplate, parseArgs, withQueueType} from './args.js'
 import {exportDefinitions, importDefinitions} from './definitions.js'
-import {AdminUsageError, IncompleteListError} from './errors.js'
+import {AdminUsageError, IncompleteResultError} from './errors.js'
 import {formatAdminList, validateFormat} from './formats.js'
 import {getMessages, publishMessage} from './messages.js'
 import {type CommandSyntax, changesByVerb, type ListingSpec, listingsByVerb} from './resources.js'
@@ -69,7 +69,7 @@ async function printObjects(
   session.context.io.print(await formatAdminList(items.map(withNullsAsText), format, {...settings, columns, json}))
   const omitted = hidden.filter((name) => !settings.vhost || name === settings.vhost)
   await assertComplete(session.client, omitted).catch(({message}: Error) => {
-    throw new IncompleteListError(message)
+    throw new IncompleteResultError(message)
   })
 }
 

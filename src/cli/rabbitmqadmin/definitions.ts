@@ -1,13 +1,14 @@
 import {serializeExport} from '../../client/api/definitions/export.js'
-import {assertHasVhosts, assertImportable} from '../../client/api/definitions/import.js'
-import {getItems} from '../../client/api/definitions/items.js'
+import {assertHasVhosts, assertImportable, assertNotForApply} from '../../client/api/definitions/import.js'
+import {getItems, mapItems} from '../../client/api/definitions/items.js'
 import * as deletionMarks from '../../client/api/exchanges/deletion_marks.js'
-import {omitTemporary} from '../../client/api/permissions/marker.js'
 import {path} from '../../client/http/path.js'
 import {isObject, type JsonObject} from '../../lib/json.js'
 import {parseUserJson} from '../../lib/user_json.js'
 import {withoutUndefinedDefaultType} from '../../model/undefined_queue_type.js'
 import {assertNoForeignUri} from '../../operations/state/link_uris.js'
+import {withoutOwnItems} from '../../operations/state/own_objects.js'
+import {assertNoReplacement, fetchJournals} from '../../operations/state/unfinished_replacements.js'
 import {replaceFile} from '../../output/files.js'
 import {inputLimits, readTextFile} from '../../output/input.js'
 import {AdminCommandError, AdminUsageError, throwFileError} from './errors.js'
@@ -17,16 +18,15 @@ import type {AdminSession} from './session.js'
 export async function exportDefinitions(session: AdminSession, args: readonly string[]): Promise<void> {
   const file = parseFileArgument(args)
   const apiPath = getDefinitionsPath(session)
-  const definitions = await session.send(apiPath, (client) => client.get<JsonObject>(apiPath))
-  const vhosts = getItems(definitions, 'vhosts').map(withoutUndefinedDefaultType)
-  const text = await serializeExport(session.client, {
-    ...definitions,
-    ...(vhosts.length > 0 && {vhosts}),
-    ...(definitions.users && {users: omitTemporary(getItems(definitions, 'users'))}),
-    ...(definitions.permissions && {permissions: omitTemporary(getItems(definitions, 'permissions'))}),
-  })
+  const {vhost} = session.settings
+  const [definitions, journals] = await session.send(apiPath, (client) =>
+    Promise.all([client.get<JsonObject>(apiPath), vhost ? fetchJournals(client) : undefined]),
+  )
+  const cleaned = mapItems(withoutOwnItems(definitions), {vhosts: withoutUndefinedDefaultType})
+  const text = await serializeExport(session.client, cleaned)
   await replaceFile(session.context.shutdown, file, text).catch(throwFileError(file, 'written'))
   session.log(`Exported definitions for ${session.host} to "${file}"`)
+  assertNoReplacement({global_parameters: journals ?? [], ...definitions}, 'export', vhost || undefined)
 }
 
 /** Imports a definitions file into the broker, or into one virtual host. */
@@ -34,14 +34,16 @@ export async function importDefinitions(session: AdminSession, args: readonly st
   const file = parseFileArgument(args)
   const apiPath = getDefinitionsPath(session)
   const text = await readTextFile(file, inputLimits.document).catch(throwFileError(file, 'read'))
-  const definitions = await parseUserJson(text).catch(() => {
+  const parsed = await parseUserJson(text).catch(() => {
     // The parser's message may quote a password.
     throw new AdminCommandError(`The file ${file} is not valid JSON.`)
   })
   const {vhost} = session.settings
+  const definitions = isObject(parsed) ? withoutOwnItems(parsed) : parsed
   const exchanges = isObject(definitions) ? getItems(definitions, 'exchanges') : []
   await session.send(apiPath, async (client) => {
     if (isObject(definitions)) {
+      assertNotForApply(definitions)
       if (vhost) assertNoForeignUri(getItems(definitions, 'parameters'), vhost, definitions.original_vhost_name)
       else assertHasVhosts(definitions)
       await assertImportable(client, definitions)
@@ -56,6 +58,7 @@ export async function importDefinitions(session: AdminSession, args: readonly st
   session.log(
     `Uploaded definitions from "${session.host}" to ${file}. The import process may take some time. Consult server logs to track progress.`,
   )
+  if (isObject(parsed)) assertNoReplacement(parsed, 'import')
 }
 
 function parseFileArgument([file, ...extraArgs]: readonly string[]): string {

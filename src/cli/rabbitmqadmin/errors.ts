@@ -35,8 +35,8 @@ export class AdminFlagError extends AdminUsageError {
   }
 }
 
-/** A printed list omits virtual hosts. */
-export class IncompleteListError extends AdminCommandError {
+/** The command has a result, but an incomplete one, such as a list that omits virtual hosts. */
+export class IncompleteResultError extends AdminCommandError {
   override readonly exitCode = exitCodes.partial
 }
 

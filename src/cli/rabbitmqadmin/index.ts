@@ -1,13 +1,13 @@
 import type {Config} from '@oclif/core/config'
 import {isDryRunSet} from '../../config/layers.js'
-import {exitCodes, ToolError} from '../../lib/errors.js'
+import {exitCodes, isPartialFailure, ToolError} from '../../lib/errors.js'
 import {redactSecrets} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import type {Io} from '../../output/io.js'
 import {commands} from './commands.js'
 import {generateCompletionScript} from './completion.js'
 import {isEnabled, loadConfiguration} from './configuration.js'
-import {AdminCommandError, AdminUsageError, translateFlagNames} from './errors.js'
+import {AdminCommandError, AdminUsageError, IncompleteResultError, translateFlagNames} from './errors.js'
 import {parseAdminCommandLine} from './flags.js'
 import {formatFlagHelp, formatHelp} from './help.js'
 import {AdminSession} from './session.js'
@@ -61,7 +61,8 @@ function removeScriptName(argv: readonly string[]): string[] {
 function reportFailure(io: Io, error: unknown): number {
   const message = error instanceof Error ? error.message : String(error)
   const description = error instanceof ToolError ? translateFlagNames(message) : `This is a bug in rmqctl: ${message}`
-  const {report, exitCode} = error instanceof AdminCommandError ? error : new AdminCommandError(description)
+  const Failure = isPartialFailure(error) ? IncompleteResultError : AdminCommandError
+  const {report, exitCode} = error instanceof AdminCommandError ? error : new Failure(description)
   io.errorVerbatim(redactSecrets(report))
   return exitCode
 }

@@ -21,11 +21,12 @@ import {removeShovel} from '../messages/move/shovel.js'
 import {preflight} from '../preflight.js'
 import type {ResourceRef} from '../state/counts.js'
 import {leaderlessProblem, selectLeaderless} from '../state/leaderless_queues.js'
+import {markerName} from '../temporary.js'
 import {disableDefaultDeliveryLimit, restoreDefaultDeliveryLimit} from './delivery_limit.js'
 import {explainShovelFailure} from './limitations.js'
 import {removeShovelUsers} from './shovel_users.js'
 import type {ClusterClients, ClusterSide} from './sides.js'
-import {listMigrationExchanges, type MigrationLink, markerName, type StoredLinks, toLinkName} from './stored_links.js'
+import {listMigrationExchanges, type MigrationLink, type StoredLinks, toLinkName} from './stored_links.js'
 
 /** How shovels connect to the old cluster. Verify values from an existing shovel: another user may have altered it. */
 interface ShovelAccess {

@@ -8,7 +8,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {ignoreError, ToolError} from '../../lib/errors.js'
 import {isObject, type JsonObject} from '../../lib/json.js'
 import type {ResourceRef} from '../state/counts.js'
-import {migrationPrefix} from '../temporary.js'
+import {markerName, migrationPrefix} from '../temporary.js'
 import type {OldCluster} from './clusters.js'
 import {isUserOf, listShovelUsers} from './shovel_users.js'
 import type {ClusterClients, ClusterSide} from './sides.js'
@@ -24,9 +24,6 @@ export interface MigrationLink extends ResourceRef {
   /** The URI, including credentials, with which the shovel connects to the old cluster. */
   oldUri: URL
 }
-
-/** The name of the exchange that marks a virtual host as migrating, on both clusters. */
-export const markerName = `${migrationPrefix}marker`
 
 const maxNameBytes = 255
 

@@ -23,7 +23,6 @@ afterEach(() => callApi(broker, 'DELETE', '/vhosts/new'))
 describe('the creator of a virtual host', () => {
   describe.each([
     [['add_vhost', 'new'], ''],
-    [['import_definitions'], JSON.stringify({vhosts})],
     [['apply', '-'], JSON.stringify({vhosts})],
     [['batch', '-'], 'add_vhost new'],
   ])('with %j', (args, stdin) => {
@@ -48,6 +47,25 @@ describe('the creator of a virtual host', () => {
       expect(await listPermissions()).toEqual(expected)
     },
   )
+
+  it.each([
+    [[], []],
+    [[], [fullAccess]],
+    [[], [{...fullAccess, configure: '^app'}]],
+    [['-p', 'new'], []],
+  ])('has exactly the permissions of the file after import_definitions %j: %j', async (args, permissions) => {
+    const value = {'src-uri': 'amqp:///new', 'src-queue': 'q', 'dest-uri': 'amqp:///new', 'dest-queue': 'r'}
+    const parameters = [{vhost: 'new', component: 'shovel', name: 's', value}]
+    const stdin = JSON.stringify({vhosts, permissions, queues, parameters})
+    expect(await runRmqctl(broker, ['import_definitions', ...args], {...asRmqctl, stdin})).toMatchObject({exitCode: 0})
+    expect(await listPermissions()).toEqual(permissions)
+  })
+
+  it('keeps its permissions in an existing one with import_definitions', async () => {
+    await send('PUT', '/vhosts/new', {})
+    await runRmqctl(broker, ['import_definitions'], {...asRmqctl, stdin: JSON.stringify({vhosts, permissions: []})})
+    expect(await listPermissions()).toEqual([fullAccess])
+  })
 
   it('keeps its permissions with migrate start', async () => {
     const source = await startNode()

@@ -4,6 +4,7 @@ import {afterAll, describe, expect, it} from 'vitest'
 import {callApi} from '../../helpers/broker/api.js'
 import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
 import {createVhost} from '../../helpers/live/requests.js'
+import {expectToRestore} from '../../helpers/live/restore.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
 
@@ -168,7 +169,7 @@ describe('any definitions', {timeout: 60_000 + numRuns * 10_000}, () => {
     expect(outcomes.size).toBe(2)
   })
 
-  it('that the broker imports pass again, in an export and in a dump, and the export can be applied anew', async () => {
+  it('that the broker imports pass again, in an export and in a dump, and the export can be imported and applied anew', async () => {
     let importCount = 0
     const property = fc.property(definitions, async (lists) => {
       await reset()
@@ -177,6 +178,7 @@ describe('any definitions', {timeout: 60_000 + numRuns * 10_000}, () => {
       if (JSON.stringify(lists).includes('amqp:///missing')) return
       importCount++
       await expectToPassAgain()
+      await expectToRestore(broker, [vhost])
       // Only an import accepts this, and a plan must hold for a user who cannot import.
       if (JSON.stringify(lists).includes('"alternate-exchange":5')) return
       const file = write(await readExport())

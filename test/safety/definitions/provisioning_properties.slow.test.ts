@@ -5,6 +5,7 @@ import * as fc from 'fast-check'
 import {afterAll, describe, expect, it} from 'vitest'
 
 import {callApi} from '../../helpers/broker/api.js'
+import {expectToRestore} from '../../helpers/live/restore.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
 
@@ -185,6 +186,7 @@ describe('any two topologies', () => {
         expect(queuesIn(inScope)).toEqual(queuesIn(other))
         expect(await run('apply', '--replace', '--allow-data-loss', undo)).toMatchObject({exitCode: 0, stderr: ''})
         expect(await state()).toEqual(before)
+        await expectToRestore(broker, vhosts)
       }),
       {seed, numRuns, endOnFailure: true},
     )

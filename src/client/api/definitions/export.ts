@@ -7,7 +7,6 @@ import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
 import {describeUnwritable, withNullsAsText} from '../../table_values.js'
 import {listNamedVhosts} from '../lookup.js'
-import {isTemporary} from '../permissions/marker.js'
 import {assertAllBindingsListed} from '../queues/unavailable.js'
 import * as vhosts from '../vhosts/index.js'
 import {
@@ -26,7 +25,7 @@ const categoriesShape = Object.fromEntries(Object.keys(identityFields).map((cate
 /**
  * Exports definitions in the form that rabbitmqctl does: `GET /api/definitions` and `GET /api/vhosts`. Up to 4.0, the API's
  * export lacks the queue types and the metadata and limits of virtual hosts, so they are added. Internal global parameters
- * and temporary users are removed, and the objects are sorted. See `all_definitions` in rabbit_definitions.erl.
+ * are removed, and the objects are sorted. See `all_definitions` in rabbit_definitions.erl.
  *
  * @param vhost limits the export to this virtual host: `GET /api/definitions/{vhost}` and `GET /api/vhosts/{vhost}`
  * @throws VhostNotFound (65)
@@ -58,8 +57,6 @@ export async function exportAll(client: HttpClient, vhost?: string): Promise<Def
       type: (withoutUndefinedQueueType(queue).arguments as JsonObject)['x-queue-type'] ?? 'classic',
       ...queue,
     }),
-    users: (user) => (isTemporary(user) ? undefined : user),
-    permissions: (grant) => (isTemporary(grant) ? undefined : grant),
     global_parameters: (parameter) => (String(parameter.name).startsWith('internal') ? undefined : parameter),
   }
   const categories = Object.keys(identityFields).map((category): [string, Json] => {

@@ -27,7 +27,7 @@ import {
 
 /**
  * Imports definitions and waits for the broker to finish: `POST /api/definitions`. A failed import is not rolled back.
- * New virtual hosts come first, in a separate request, and their creator's permissions are reset. The main import comes
+ * New virtual hosts come first, in a separate request, and their creator's permissions are always reset. The main import comes
  * last, because it may change the user's own password or tags, so that later requests would be refused.
  *
  * @throws VhostNotFound (65) on 3.x, if an object belongs to a virtual host that does not exist
@@ -72,6 +72,14 @@ export async function importAll(client: HttpClient, file: JsonObject): Promise<v
 
 const tooLargeReason =
   'the definitions are too large for one request. Use apply, which sends them in parts, or raise management.http.max_body_size, and the limit of any proxy.'
+
+/** @throws NothingChanged (2) for a file that only `apply` understands, such as a dump or an undo file */
+export function assertNotForApply(definitions: JsonObject): void {
+  if ('rmqctl' in definitions)
+    throw new NothingChanged(
+      "the file has the key 'rmqctl', so it is meant for apply. An import would erase the passwords that it omits, and store its references as text. Use rmqctl apply.",
+    )
+}
 
 /** @throws NothingChanged (69, as rabbitmqctl exits) for the export of one virtual host, which the broker answers with 500 */
 export function assertHasVhosts(definitions: JsonObject): void {
@@ -148,7 +156,7 @@ async function importNewVhosts(client: HttpClient, items: JsonObject[], mainImpo
   try {
     // An import into 3.8.19 would lose the descriptions.
     if (!(await nodeSupports(client, 'vhostMetadataUpdate'))) await createSeparately(client, items)
-    else await createVhosts(client, names, (outcomeIfLost) => client.post('/definitions', body, {outcomeIfLost}))
+    else await createVhosts(client, names, (outcomeIfLost) => client.post('/definitions', body, {outcomeIfLost}), false)
     return undefined
   } catch (error) {
     if (!(error instanceof PermissionCleanupError)) throw error
@@ -165,7 +173,7 @@ const measureJson = async (value: JsonObject) => Buffer.byteLength(await stringi
 async function createSeparately(client: HttpClient, items: JsonObject[]): Promise<void> {
   const errors: PermissionCleanupError[] = []
   for (const item of items)
-    await vhosts.create(client, String(item.name), toVhostMetadata(item)).catch((error) => {
+    await vhosts.create(client, String(item.name), toVhostMetadata(item), false).catch((error) => {
       if (!(error instanceof PermissionCleanupError)) throw error
       errors.push(error)
     })

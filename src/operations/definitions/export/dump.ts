@@ -5,6 +5,7 @@ import {VhostNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {type Json, type JsonObject, omitFields} from '../../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../../lib/redact.js'
+import {fetchJournals} from '../../state/unfinished_replacements.js'
 import {groupByCategory} from '../apply/undo.js'
 import {binding, exchange, kinds, queue, sortByKindAndName, topicPermission, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, isDefaultValue, isInVhost, itemKeyOf, type Kind, toDefinition} from '../kinds/kind.js'
@@ -21,6 +22,8 @@ export interface DumpResult {
   unreadable: Kind[]
   /** The names of the environment variables that the dump refers to in place of secrets in parameters. */
   variables: string[]
+  /** The definitions that show an unfinished replacement, for `assertNoReplacement`. */
+  unfiltered: JsonObject
 }
 
 /**
@@ -35,9 +38,10 @@ export async function dump(client: HttpClient, onlyVhost?: string): Promise<Dump
   const readableKinds = await listReadableKinds(client, onlyVhost)
   const scopeKinds = kinds.filter((kind) => onlyVhost === undefined || isInVhost(kind))
   const selectedKinds = scopeKinds.filter((kind) => readableKinds.includes(kind))
-  const [live, hasTopicPermissions] = await Promise.all([
+  const [live, hasTopicPermissions, journals] = await Promise.all([
     fetchLiveState(client, {vhosts: onlyVhost === undefined ? undefined : [onlyVhost], kinds: selectedKinds}),
     nodeSupports(client, 'topicPermissions'),
+    fetchJournals(client),
   ])
   const allItems = live.list()
   const vhosts = allItems.filter(({kind}) => kind === vhost).map(({item}) => String(item.name))
@@ -53,6 +57,7 @@ export async function dump(client: HttpClient, onlyVhost?: string): Promise<Dump
     return [kind.category, isVhostOmitted ? fields : {...fields, vhost: vhostName}] as const
   })
   const hasInvalidArguments = selectedItems.some(({kind, item}) => kind.listArgumentProblems?.(item).length)
+  const listItems = (kind: Kind) => allItems.filter((each) => each.kind === kind).map(({item}) => item)
   return {
     definitions: {
       rmqctl: {
@@ -63,6 +68,12 @@ export async function dump(client: HttpClient, onlyVhost?: string): Promise<Dump
     },
     unreadable: scopeKinds.filter((kind) => !readableKinds.includes(kind)),
     variables: references.variables,
+    unfiltered: {
+      queues: listItems(queue),
+      exchanges: listItems(exchange),
+      bindings: live.internalBindings,
+      global_parameters: journals,
+    },
   }
 }
 

@@ -1,6 +1,7 @@
 import {mapItems} from '../../../client/api/definitions/items.js'
 import {type JsonObject, someScalar} from '../../../lib/json.js'
 import {supports} from '../../../model/capabilities.js'
+import {restoreDiverted} from '../../state/own_objects.js'
 import {globalParameter, parameter, user} from '../kinds/index.js'
 import type {Kind} from '../kinds/kind.js'
 import type {DocumentPath} from '../kinds/values.js'
@@ -156,7 +157,7 @@ export class DocumentResolver {
 
 function normalizeExport(document: JsonObject): JsonObject {
   const hasMd5Hashes = supports(String(document.rabbit_version), 'md5Exports')
-  return mapItems(document, {
+  return mapItems(restoreDiverted(document), {
     // Up to 3.5, RabbitMQ supported only MD5 hashes, and exports do not name the algorithm.
     users: (item) => (hasMd5Hashes ? {hashing_algorithm: 'rabbit_password_hashing_md5', ...item} : item),
     // RabbitMQ 3.10 exports the string `undefined` if the exchange was imported without this field.

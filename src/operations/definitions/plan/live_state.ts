@@ -1,4 +1,3 @@
-import {isTemporary as isTemporaryGrant} from '../../../client/api/permissions/marker.js'
 import * as session from '../../../client/api/session/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupBy} from '../../../lib/collections.js'
@@ -6,7 +5,8 @@ import type {JsonObject} from '../../../lib/json.js'
 import {type ExchangeTopology, findLastingExchanges} from '../../../model/lasting_exchanges.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import type {ResourceRef} from '../../state/counts.js'
-import {isRmqctlObject, temporaryObjectName} from '../../temporary.js'
+import {isInternalItem} from '../../state/own_objects.js'
+import {temporaryObjectName} from '../../temporary.js'
 import {knownVhostExchange} from '../kinds/exchanges.js'
 import {binding, exchange, kinds, parameter, policy, queue, vhost} from '../kinds/index.js'
 import {type DefinitionItem, fetchItems, isInVhost, itemKeyOf, type Kind} from '../kinds/kind.js'
@@ -22,6 +22,8 @@ export class LiveState {
     objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>,
     /** The fetched temporary and migration queues of rmqctl, which `find` and `list` omit. */
     readonly internalQueues: readonly ResourceRef[] = [],
+    /** Likewise, the bindings of its queues and exchanges. */
+    readonly internalBindings: JsonObject[] = [],
   ) {
     this.#objects = objects
   }
@@ -93,6 +95,7 @@ export async function fetchLiveState(client: HttpClient, scope: Scope): Promise<
   return new LiveState(
     withoutLastingExchanges(new Map(objects), items),
     (await fetchOnce(queue)).filter(isInternalItem).map(toResourceRef),
+    (await fetchOnce(binding)).filter(isInternalItem),
   )
 }
 
@@ -143,11 +146,6 @@ export async function fetchUserDefinedItems(
 /** Fetches the objects in a virtual host, with the same exceptions as `fetchUserDefinedItems`. */
 export const fetchVhostContents = async (client: HttpClient, name: string): Promise<DefinitionItem[]> =>
   (await fetchUserDefinedItems(client, name, kinds.filter(isInVhost))).filter(({kind}) => isInVhost(kind))
-
-/** Whether an object is, or refers to, a temporary or migration object of rmqctl. The live state omits such objects. */
-export const isInternalItem = (item: JsonObject) =>
-  isTemporaryGrant(item) ||
-  [item.name, item.source, item.destination, item.user].some((name) => typeof name === 'string' && isRmqctlObject(name))
 
 /** Returns the virtual host and name of a queue or an exchange. */
 export const toResourceRef = (item: JsonObject): ResourceRef => ({vhost: String(item.vhost), name: String(item.name)})
