@@ -8,14 +8,14 @@ import {compilePattern} from '../cli/views/conditions.js'
 import * as vhosts from '../client/api/vhosts/index.js'
 import {ignoreError, ToolError, UsageError} from '../lib/errors.js'
 import {describePreservingPolicies} from '../model/behaviour/policies.js'
-import type {NamedPolicy} from '../model/policy.js'
 import {toDesiredState} from '../operations/definitions/load/reader.js'
 import {compareWithBroker} from '../operations/definitions/plan/comparison.js'
-import {planQuorumConversion} from '../operations/definitions/plan/conversion.js'
+import {planQuorumConversion, type QuorumConversion} from '../operations/definitions/plan/conversion.js'
 import type {AnalysisOptions} from '../operations/definitions/plan/effects.js'
 import {listRequiredFlags} from '../operations/definitions/report/report.js'
 import {queueCommandArgs} from '../operations/diagnostics/finding.js'
 import type {Requirements} from '../operations/preflight.js'
+import {assertNoLeftoverMessages} from '../operations/replace/lost_journal.js'
 import type {RunSelection} from '../operations/replace/recovery.js'
 
 type ConversionScope = {names?: string[] | undefined; match?: string | undefined; ignoresClients: boolean}
@@ -65,7 +65,7 @@ export default class ConvertQueues extends MultiStepCommand<typeof ConvertQueues
     getFlags: () => ({...this.flags, replace: true, 'trust-journal': this.flags['trust-journal'] ?? []}),
   })
 
-  #policies: {added: NamedPolicy[]; obsolete: NamedPolicy[]} | undefined
+  #conversion: QuorumConversion | undefined
 
   #select(names?: readonly string[], match?: string): RunSelection {
     const isMatch = compilePattern(match)
@@ -103,7 +103,7 @@ export default class ConvertQueues extends MultiStepCommand<typeof ConvertQueues
     const {client, flags} = this
     const selection = this.#select(names, match)
     const vhostNames = flags['all-vhosts'] ? await vhosts.listNames(client) : [flags.vhost]
-    const {definitions, notes, loaded, addedPolicies, obsoletePolicies} = await planQuorumConversion(client, {
+    const conversion = await planQuorumConversion(client, {
       vhosts: vhostNames,
       names: names ?? [],
       selection,
@@ -111,7 +111,8 @@ export default class ConvertQueues extends MultiStepCommand<typeof ConvertQueues
       canConvertAll: () => this.#canConvertAll(options),
     })
     // A plan that follows a recovery no longer has the converted queues.
-    this.#policies ??= {added: addedPolicies, obsolete: obsoletePolicies}
+    this.#conversion ??= conversion
+    const {definitions, notes, loaded} = conversion
     const desired = await toDesiredState('the plan', definitions, {context: this.context, defaultVhost: flags.vhost})
     const comparison = await compareWithBroker(client, {...desired, notes}, {...options, selection, loaded})
     // Without definitions files, no object is unmanaged.
@@ -142,12 +143,13 @@ export default class ConvertQueues extends MultiStepCommand<typeof ConvertQueues
   protected override async work() {
     if (this.flags.abort) return this.#abort()
     await this.#planRunner.apply()
-    const {added = [], obsolete = []} = this.#policies ?? {}
-    this.printer.printNotes(describePreservingPolicies(added))
-    for (const policy of obsolete) {
+    const {addedPolicies = [], obsoletePolicies = [], unsettledQueues = []} = this.#conversion ?? {}
+    this.printer.printNotes(describePreservingPolicies(addedPolicies))
+    for (const policy of obsoletePolicies) {
       const command = this.client.formatCommand(queueCommandArgs('clear_policy', policy))
       this.io.warn(`Note: '${policy.name}' is now unused. Unless future objects need it, run: rmqctl ${command}`)
     }
+    for (const queue of unsettledQueues) await assertNoLeftoverMessages(this.client, queue)
   }
 
   #abort(): Promise<void> {

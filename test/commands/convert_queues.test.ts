@@ -1,9 +1,10 @@
 import {describe, expect, it} from 'vitest'
 import {clock} from '../../src/lib/clock.js'
 import {useFakeClock} from '../helpers/clock.js'
-
+import {createMessages, FakeBroker} from '../helpers/fake_broker.js'
 import {management} from '../helpers/management.js'
 import {createClassicQueue} from '../helpers/provisioning.js'
+import {quorum, temporary} from '../helpers/replacement.js'
 import {run} from '../helpers/run.js'
 
 interface BrokerState {
@@ -91,6 +92,25 @@ describe('convert_queues', () => {
       expect.stringMatching(/~ vhost +\/ +default_queue_type: classic → quorum/),
     ])
   })
+
+  it.each([
+    ['orders', 2, 3],
+    ['orders', 0, 0],
+    ['other', 2, 0],
+  ])(
+    'of %s, beside %i messages that an earlier run has left of orders, exits with %i',
+    async (name, count, exitCode) => {
+      const fake = new FakeBroker()
+      for (const each of ['orders', 'other']) fake.addQueue(each, [], quorum)
+      fake.addQueue(temporary, createMessages(count))
+      const outcome = await run('convert_queues', name)
+      expect([outcome.exitCode, outcome.stderr.includes("of 'orders' has left 2 messages")]).toEqual([
+        exitCode,
+        exitCode > 0,
+      ])
+      expect(fake.writes).toEqual([])
+    },
+  )
 
   it('converts a durable STOMP subscription, which follows the default type, but not one of MQTT', async () => {
     broker({queues: [createClassicQueue('stomp-subscription-a'), createClassicQueue('mqtt-subscription-aqos1')]})

@@ -1,8 +1,10 @@
 import * as queues from '../../client/api/queues/index.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {ToolError} from '../../lib/errors.js'
+import {describeMessages} from '../../model/queue_counts.js'
 import {keyOf} from '../../model/topology.js'
 import {computeChecksum} from '../checksums.js'
-import type {ResourceRef} from '../state/counts.js'
+import {fetchCountIfKnown, type ResourceRef} from '../state/counts.js'
 import {journalPrefix, temporaryObjectName} from '../temporary.js'
 import type {ReplacementItem} from './item.js'
 import {listJournals, type StoredJournal} from './journal.js'
@@ -33,6 +35,19 @@ export const describeOrphans = (
     ({vhost, name}) =>
       `the temporary queue '${name}' has no journal, and may hold the messages and bindings of a replaced queue: once that queue exists, run: rmqctl ${client.formatCommand(['apply', '--abort', '-p', vhost])}`,
   )
+
+/** @throws ToolError (3) if an earlier replacement of the queue has left messages in its temporary queue */
+export async function assertNoLeftoverMessages(client: HttpClient, {vhost, name}: ResourceRef): Promise<void> {
+  const temporaryName = temporaryObjectName({kind: 'queue', name})
+  if (!(await queues.exists(client, vhost, temporaryName))) return
+  const count = await fetchCountIfKnown(client, {vhost, name: temporaryName})
+  if (count === 0) return
+  const command = client.formatCommand(['apply', '--abort', '-p', vhost])
+  throw new ToolError(
+    `an earlier replacement of '${name}' has left ${describeMessages(count)} in '${temporaryName}'. To return them, run: rmqctl ${command}`,
+    'partial',
+  )
+}
 
 /**
  * Rebuilds a deleted journal from the temporary queues that none of `journals` accounts for, without storing it.

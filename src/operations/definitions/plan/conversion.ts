@@ -17,8 +17,9 @@ import {describeUnknownFormat, type Journal, listJournals} from '../../replace/j
 import {describeOrphans} from '../../replace/lost_journal.js'
 import {type RunSelection, selectsRun} from '../../replace/recovery.js'
 import {type ClientFacts, fetchClientFacts} from '../../state/activity.js'
+import type {ResourceRef} from '../../state/counts.js'
 import {loadWholeVhost} from '../../state/load.js'
-import {isTemporary} from '../../temporary.js'
+import {isTemporary, temporaryObjectName} from '../../temporary.js'
 import {queue} from '../kinds/index.js'
 import {toDefinition} from '../kinds/kind.js'
 import {hasPluginType, toLiveItem, toQueueDefinition} from '../kinds/queues.js'
@@ -44,6 +45,8 @@ export interface QuorumConversion {
   addedPolicies: NamedPolicy[]
   /** The policies that apply to a converted queue now, and to no queue or exchange afterwards. */
   obsoletePolicies: NamedPolicy[]
+  /** The selected queues that still have a temporary queue from an earlier run. */
+  unsettledQueues: ResourceRef[]
   /** The state and clients of each virtual host that was read, so that the plan need not read them again. */
   loaded: Map<string, LoadedVhost>
 }
@@ -94,6 +97,7 @@ export async function planQuorumConversion(client: HttpClient, options: Conversi
     loaded,
     addedPolicies: conversions.flatMap((each) => each.policies),
     obsoletePolicies: conversions.flatMap((each) => each.obsoletePolicies),
+    unsettledQueues: conversions.flatMap((each) => each.unsettledQueues),
     definitions: {
       // Marks the definitions as an export, so that they are not interpolated.
       rabbitmq_version: version,
@@ -159,6 +163,8 @@ function planVhostConversion(vhostInfo: VhostInfo, options: ConversionOptions) {
     existingQueues: liveQueues.map(toQueueDefinition),
     includesFutureQueues: after !== before,
   })
+  const hasTemporaryQueue = (item: JsonObject) =>
+    state.findQueue(temporaryObjectName({kind: 'queue', name: String(item.name)})) !== undefined
   const isConverting = convertedQueues.length > 0 || unfinished.some((each) => each.defaultType === 'quorum')
   return {
     vhosts: after === before || !isConverting ? [] : [{name, default_queue_type: 'quorum'}],
@@ -168,6 +174,7 @@ function planVhostConversion(vhostInfo: VhostInfo, options: ConversionOptions) {
     obsoletePolicies: listObsoletePolicies(state, transitions, policies),
     queues: convertedQueues.map((item) => toDefinition(queue, toQuorumQueue(item))),
     queueRefs: liveQueues.map(toResourceRef),
+    unsettledQueues: liveQueues.filter((item) => isSelected(item) && hasTemporaryQueue(item)).map(toResourceRef),
     notes,
   }
 }
