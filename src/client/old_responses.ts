@@ -1,4 +1,5 @@
 import {countsFromStatistics} from '../model/queue.js'
+import {exchangeFlags} from '../model/topology.js'
 
 type Fields = Record<string | symbol, unknown>
 
@@ -47,8 +48,18 @@ const normalizeOverview: Normalizer = (overview, isRequested) => ({
   ...overview,
 })
 
+/**
+ * An import stores any value as a flag, such as `"false"`, and 3.10 stores `undefined` for a missing one. The broker acts only
+ * on `true`.
+ */
+const normalizeExchange: Normalizer = (exchange) => {
+  for (const flag of exchangeFlags) if (flag in exchange) exchange[flag] = exchange[flag] === true
+  return exchange
+}
+
 const normalizers: readonly [RegExp, Normalizer][] = [
   [/^\/queues(\/[^/]+){0,2}$/, normalizeOldQueue],
+  [/^\/exchanges(\/[^/]+){0,2}$/, normalizeExchange],
   [/^\/consumers/, normalizeConsumer],
   [/^\/nodes\//, normalizeNode],
   [/^\/overview$/, normalizeOverview],
@@ -66,7 +77,7 @@ export function normalizeResponse(path: string, columns: string | undefined, bod
   const fields = columns?.split(',')
   const isRequested = (field: string) => fields?.includes(field) ?? false
   const normalizeItem = (item: unknown) => (isResponseObject(item) ? normalize(item, isRequested) : item)
-  const isList = /^\/(queues|consumers)(\/[^/]+)?$/.test(path)
+  const isList = /^\/(queues|exchanges|consumers)(\/[^/]+)?$/.test(path)
   if (!isList) return normalizeItem(body)
   if (Array.isArray(body)) return body.map(normalizeItem)
   return isResponseObject(body) && Array.isArray(body.items) ? {...body, items: body.items.map(normalizeItem)} : body

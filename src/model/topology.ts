@@ -12,6 +12,8 @@ export interface Exchange {
   message_stats?: {publish_in?: number; publish_in_details?: {samples?: {sample: number; timestamp: number}[]}}
 }
 
+export const exchangeFlags = ['durable', 'auto_delete', 'internal']
+
 export type Binding = {
   /** The name of the source exchange, which is empty for the default exchange. */
   source: string

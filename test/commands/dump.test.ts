@@ -33,6 +33,23 @@ describe('dump', () => {
     expect(broker.writes).toEqual([])
   })
 
+  it.each(
+    ['durable', 'auto_delete', 'internal'].flatMap((flag) => ['false', 'true', null, 1].map((value) => [flag, value])),
+  )('passes diff if an import has left %s at %j, which the broker takes for false', async (flag, value) => {
+    broker.addExchange('events', 'topic', {[String(flag)]: value})
+    const {exchanges} = JSON.parse((await run('dump', '-p', '/', '--json')).stdout)
+    expect(exchanges).toEqual([{name: 'events', type: 'topic', ...(flag === 'durable' && {durable: false})}])
+    expect(await run('diff', '--exit-code', toFile({exchanges}))).toMatchObject({exitCode: 0})
+  })
+
+  it('passes diff with the empty name of an imported policy, which another file may not have', async () => {
+    broker.policies.set('', {vhost: '/', name: '', pattern: 'a', definition: {'max-length': 1}, priority: 0})
+    const dumped = JSON.parse((await run('dump', '-p', '/', '--json')).stdout)
+    expect(dumped.policies).toMatchObject([{name: ''}])
+    expect(await run('diff', '--exit-code', toFile(dumped))).toMatchObject({exitCode: 0})
+    expect(await run('diff', toFile({policies: dumped.policies}))).toMatchObject({exitCode: 65})
+  })
+
   it('writes a long list as one YAML sequence', async () => {
     const names = Array.from({length: 2001}, (_, index) => `q${1000 + index}`)
     for (const name of names) broker.addQueue(name)

@@ -65,11 +65,11 @@ export async function abortExchange(client: HttpClient, item: ReplacementItem): 
   return matchesExchange(exchange, item.from) ? 'rolled back' : 'changed'
 }
 
-/** Whether an exchange exists as defined. RabbitMQ 3.10 may report `auto_delete` as the string `undefined`. */
+/** Whether an exchange exists as defined. */
 export function matchesExchange(exchange: Exchange | undefined, definition: ResourceDefinition): boolean {
   if (!exchange) return false
   const {type, durable, internal, auto_delete, arguments: args} = exchange
-  const live = {type, durable, internal, auto_delete: auto_delete === true, arguments: {...args}}
+  const live = {type, durable, internal, auto_delete, arguments: {...args}}
   return toCanonicalJson(live) === toCanonicalJson(definition)
 }
 

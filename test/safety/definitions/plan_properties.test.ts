@@ -65,6 +65,7 @@ const exchange = fc.record({
   ),
   durable: fc.boolean(),
   auto_delete: fc.boolean(),
+  internal: fc.constantFrom(false, 'false'),
   arguments: settings([{'alternate-exchange': 'amq.fanout'}], [{'alternate-exchange': 5}, {other: true}], 1),
 })
 

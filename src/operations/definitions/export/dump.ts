@@ -56,7 +56,9 @@ export async function dump(client: HttpClient, onlyVhost?: string): Promise<Dump
     const isVhostOmitted = vhostName === undefined || onlyVhost !== undefined
     return [kind.category, isVhostOmitted ? fields : {...fields, vhost: vhostName}] as const
   })
-  const hasInvalidArguments = selectedItems.some(({kind, item}) => kind.listArgumentProblems?.(item).length)
+  const hasInvalidArguments = selectedItems.some(
+    ({kind, item}) => item.name === '' || kind.listArgumentProblems?.(item).length,
+  )
   const listItems = (kind: Kind) => allItems.filter((each) => each.kind === kind).map(({item}) => item)
   return {
     definitions: {

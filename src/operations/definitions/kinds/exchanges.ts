@@ -24,7 +24,6 @@ export const exchange: FindableKind = {
     internal: {type: 'boolean', default: false, description: 'Accept messages only from other exchanges'},
     arguments: {$ref: '#/definitions/exchange_arguments'},
   }),
-  // RabbitMQ 3.10 reports `auto_delete` as the string `undefined` for an exchange that was imported without it.
   normalize: ({
     vhost,
     name,
@@ -38,7 +37,7 @@ export const exchange: FindableKind = {
     name: name ?? '',
     type,
     durable,
-    auto_delete: auto_delete === 'undefined' ? false : auto_delete,
+    auto_delete,
     internal,
     arguments: toMap(args),
   }),

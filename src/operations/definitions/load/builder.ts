@@ -1,10 +1,19 @@
 import {isSameJson, type JsonObject} from '../../../lib/json.js'
+import {describeUnfinished} from '../../state/unfinished_replacements.js'
 import {type Category, categories, isInVhost, itemKeyOf, type Kind, nameOf} from '../kinds/kind.js'
 import {type DocumentPath, toMap} from '../kinds/values.js'
 import {ItemFilter} from '../plan/item_filter.js'
 import {listOverreaches, vhostOf} from './confinement.js'
 import type {DesiredItem, DesiredState} from './desired_state.js'
-import {applyOverride, type Entry, findItemProblem, isReserved, listEntries, listItemNotes} from './entries.js'
+import {
+  applyOverride,
+  type Entry,
+  findItemProblem,
+  isAutomatic,
+  isReserved,
+  listEntries,
+  listItemNotes,
+} from './entries.js'
 import {clusterWideCategories, type DocumentSettings, getOwnSettings, SettingsReader} from './file_settings.js'
 import {findIgnoredFields} from './ignored_fields.js'
 import type {LoadLog} from './log.js'
@@ -42,6 +51,8 @@ export class DesiredStateBuilder {
     for (const {text} of document.references) this.#desired.secrets.add(text)
     const settings = await this.#settingsReader.read(document)
     await this.#noteIgnoredFields(document)
+    const unfinished = document.isExport ? describeUnfinished(document.value) : undefined
+    if (unfinished) await this.#log.addNote(document, [], `the export ${unfinished}`)
 
     const {vhost} = this.#options
     if (vhost !== undefined && listCoveredVhosts(document)?.some((name) => name !== vhost))
@@ -161,7 +172,7 @@ export class DesiredStateBuilder {
 
   async #addBuiltIn(desiredItem: DesiredItem): Promise<void> {
     this.#desired.builtIn.push(desiredItem)
-    if (desiredItem.isExported) return
+    if (desiredItem.isExported && isAutomatic(desiredItem)) return
     await this.#log.addItemNote(desiredItem, `${describeItem(desiredItem)} has no effect: it is built in or temporary`)
   }
 

@@ -1,10 +1,10 @@
 import {findAmbiguousEntry} from '../../../client/table_values.js'
 import {groupBy} from '../../../lib/collections.js'
 import {type JsonObject, omitFields} from '../../../lib/json.js'
-import {isInternalItem} from '../../state/own_objects.js'
+import {isInternalItem, isOwnItem} from '../../state/own_objects.js'
 import {kindOf} from '../kinds/index.js'
 import {type Category, isInVhost, type Kind} from '../kinds/kind.js'
-import type {DocumentPath} from '../kinds/values.js'
+import {type DocumentPath, isEmptyValue} from '../kinds/values.js'
 import type {DesiredItem} from './desired_state.js'
 import {clusterWideCategories, type DocumentSettings, getOwnSettings} from './file_settings.js'
 import {describeItem, formatLocation, quote} from './naming.js'
@@ -98,6 +98,12 @@ export function applyOverride(baseItem: DesiredItem, desiredItem: DesiredItem, w
  */
 export const isReserved = ({kind, item}: DesiredItem, presence: Entry['presence']): boolean =>
   isInternalItem(item) || (presence === 'present' && kind.isLeftover?.(item) === true)
+
+/** Whether RabbitMQ or rmqctl has made an object that plans ignore. A person sets the cluster's name or a one-off shovel. */
+export function isAutomatic({kind, item, raw}: DesiredItem): boolean {
+  const isClusterSetting = /^cluster_/.test(String(item.name)) && !isEmptyValue(item.value ?? '')
+  return isOwnItem(raw) || (kind.isBuiltIn?.(item) === true && !isClusterSetting && item.component !== 'shovel')
+}
 
 /** Describes a missing field, conflicting fields or a reserved name, if any. Call it after merging overrides. */
 export function findItemProblem(desiredItem: DesiredItem, presence: Entry['presence']): string | undefined {

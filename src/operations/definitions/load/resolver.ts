@@ -1,10 +1,13 @@
 import {mapItems} from '../../../client/api/definitions/items.js'
+import {mapValues} from '../../../lib/collections.js'
 import {type JsonObject, someScalar} from '../../../lib/json.js'
 import {supports} from '../../../model/capabilities.js'
+import {exchangeFlags} from '../../../model/topology.js'
 import {restoreDiverted} from '../../state/own_objects.js'
 import {globalParameter, parameter, user} from '../kinds/index.js'
 import type {Kind} from '../kinds/kind.js'
-import type {DocumentPath} from '../kinds/values.js'
+import type {SchemaViolation} from '../kinds/validation.js'
+import {type DocumentPath, toMap} from '../kinds/values.js'
 import {ItemFilter} from '../plan/item_filter.js'
 import type {Access} from './access.js'
 import type {DefinitionsDocument} from './documents.js'
@@ -143,9 +146,15 @@ export class DocumentResolver {
   /** Returns whether a document matches the schema, apart from its unresolved references, and logs the violations. */
   async #checkSchema(document: ResolvedDocument, unresolved: Unresolved): Promise<boolean> {
     const {definitions, redacted, layer} = document
+    const allowsInvalid = toMap(definitions.rmqctl).allow_invalid_arguments === true
     const isUnresolved = (path: DocumentPath) =>
       unresolved.some((reference) => reference.path.join('\0') === path.join('\0'))
-    const violations = findSchemaViolations(definitions, layer > 0).filter(({path}) => !isUnresolved(path))
+    // An import accepts an empty name.
+    const isHeld = ({path, keyword}: SchemaViolation) =>
+      keyword === 'minLength' && path[2] === 'name' && (document.isExport || allowsInvalid)
+    const violations = findSchemaViolations(definitions, layer > 0).filter(
+      (each) => !isUnresolved(each.path) && !isHeld(each),
+    )
     for (const {path, keyword, message} of violations) {
       const place = keyword === 'false' && findIntendedPlace(path.slice(0, -1), String(path.at(-1)))
       const problem = place ? `must be nested under ${place}` : message
@@ -160,7 +169,11 @@ function normalizeExport(document: JsonObject): JsonObject {
   return mapItems(restoreDiverted(document), {
     // Up to 3.5, RabbitMQ supported only MD5 hashes, and exports do not name the algorithm.
     users: (item) => (hasMd5Hashes ? {hashing_algorithm: 'rabbit_password_hashing_md5', ...item} : item),
-    // RabbitMQ 3.10 exports the string `undefined` if the exchange was imported without this field.
-    exchanges: (exchange) => (exchange.auto_delete === 'undefined' ? {...exchange, auto_delete: false} : exchange),
+    // The broker exports the text that it has imported, and 3.10 `undefined` for a missing flag. `"true"` stays an error,
+    // because it does not mean what it says.
+    exchanges: (exchange) =>
+      mapValues(exchange, (value, field) =>
+        exchangeFlags.includes(field) && (value === 'false' || value === 'undefined') ? false : value,
+      ),
   })
 }
