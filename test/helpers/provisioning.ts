@@ -53,6 +53,7 @@ export function mockQueueUsage(queues: object[]) {
     'vhost-limits/%2F',
     'policies/%2F',
     'operator-policies/%2F',
+    'parameters/shovel',
     'connections',
     'vhosts/%2F/connections',
     'vhosts/%2F/channels',

@@ -24,6 +24,7 @@ export const riskCauses = {
   'alternate-exchange': 'unroutable messages are no longer kept by an alternate exchange',
   federation: 'exchange federation links restart or stop, which may delete their buffered messages',
   shovel: 'a shovel stops, which deletes the queue in which it buffers the messages of its source exchange',
+  'shovel-route': 'a shovel keeps running without its source, or without the route to its destination',
   disconnection: 'an exclusive or auto-delete queue is deleted when the broker disconnects its user',
   replacement: 'messages may be lost during the replacement',
   'topic-permissions':
@@ -56,9 +57,10 @@ export const riskRemedies: Record<RiskCause, string | undefined> = {
   'alternate-exchange': 'keep a queue without limits behind its alternate exchange',
   federation: 'check that its buffer queues on the upstreams are empty',
   shovel: 'check the route with describe_exchange',
+  'shovel-route': 'delete the shovel too, or keep its queues, exchanges and bindings',
   disconnection: 'let its client empty it, or stop that client first',
   replacement: undefined,
-  'topic-permissions': 'keep it, or have an administrator clear its topic permissions and delete it',
+  'topic-permissions': 'keep it, or clear its topic permissions first',
 }
 
 export interface RiskObject {

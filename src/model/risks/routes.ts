@@ -6,7 +6,7 @@ import {unknownVolume, type VhostState} from '../vhost_state.js'
 import {displacesOthers, findArrivalRisks, findEarliestMs, hasRoom, listDisplaced} from './arrivals.js'
 import {type Hazard, type Risk, toRisk} from './risk.js'
 
-/** A dead-letter exchange or an alternate exchange. `state` is its virtual host, either before or after a change. */
+/** A dead-letter or alternate exchange, or a shovel's destination. `state` is its virtual host before or after a change. */
 interface Outlet {
   state: VhostState
   exchange: string
@@ -15,6 +15,13 @@ interface Outlet {
   /** Returns the ways in which a queue may lose the messages that this exchange routes to it. */
   findHazards: (queue: string) => Hazard[]
 }
+
+/** Returns the outlet of an exchange that gets an unknown number of messages with their own routing keys. */
+export const toOutlet = (state: VhostState, exchange: string): Outlet => ({
+  state,
+  exchange,
+  findHazards: (target) => findArrivalRisks(state, target, unknownVolume),
+})
 
 type RouteHazard = Pick<Risk, 'routingKey' | 'lostTarget' | 'isDeadLettered' | 'delayMs' | 'isBelowLimit' | 'displaced'>
 
@@ -122,11 +129,6 @@ function findRisksUnderPolicy(before: VhostState, after: VhostState, name: strin
   )
   const [from, to] = [before.routing.findAlternateExchange(name), after.routing.findAlternateExchange(name, policy)]
   if (!successor) return risks
-  const toOutlet = (state: VhostState, alternate: string) => ({
-    state,
-    exchange: alternate,
-    findHazards: (target: string) => findArrivalRisks(state, target, unknownVolume),
-  })
   const hazards: (RouteHazard | undefined)[] = []
   if (from !== undefined)
     hazards.push(to === undefined ? {} : findLostRoute(toOutlet(before, from), toOutlet(after, to), [{}]))

@@ -4,20 +4,21 @@ import {type Messages, toBoundMessages} from '../../model/binding_match.js'
 import {findArrivalRisks} from '../../model/risks/arrivals.js'
 import {isExempt} from '../../model/risks/exemptions.js'
 import {type Risk, toRisk} from '../../model/risks/risk.js'
+import {findLostRoute, toOutlet} from '../../model/risks/routes.js'
 import {unknownVolume, type VhostState} from '../../model/vhost_state.js'
 import type {Needs} from './load.js'
 
 /** The runtime parameter of a dynamic shovel. */
-type Shovel = {vhost?: Json; value?: Json}
+type Shovel = {vhost?: Json; name?: Json; value?: Json}
 
 /** Loads the state that a shovel will find when it starts, including any planned changes. */
 type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
 
 /** The source or the destination of a shovel. */
 export interface End {
-  /** Where each URI leads. `address` is '' for a URI without a host, which leads to this cluster. */
+  /** Where each URI leads. `address` is '' for this cluster: the URI has no host, or the protocol `local` ignores it. */
   locations: {address: string; vhost: string}[]
-  /** The virtual host of a URI without a host, such as `amqp:///orders`. Other URIs may lead to another cluster. */
+  /** The virtual host of a URI that leads to this cluster, such as `amqp:///orders`. Other URIs may lead to another cluster. */
   localVhost: string | undefined
   queue: string | undefined
   exchange: string | undefined
@@ -30,7 +31,8 @@ export interface End {
 export function toEnd(shovel: Shovel, side: 'src' | 'dest'): End {
   const value = isObject(shovel.value) ? shovel.value : {}
   const uris = [value[`${side}-uri`]].flat().flatMap((uri) => parseUri(String(uri)) ?? [])
-  const locations = uris.map(({address, vhost}) => ({address, vhost: vhost || '/'}))
+  const isLocal = value[`${side}-protocol`] === 'local'
+  const locations = uris.map(({address, vhost}) => ({address: isLocal ? '' : address, vhost: vhost || '/'}))
   return {
     locations,
     localVhost: locations.find(({address}) => address === '')?.vhost,
@@ -105,4 +107,34 @@ async function keepsRejected(load: Loader, shovel: Shovel): Promise<boolean> {
 export function findBufferRisks(shovel: Shovel): Risk[] {
   const {localVhost: vhost = String(shovel.vhost), exchange: name} = toEnd(shovel, 'src')
   return name === undefined ? [] : [toRisk({kind: 'exchange', vhost, name}, {cause: 'shovel', when: 'now'})]
+}
+
+/**
+ * Finds the ends of a shovel that a change to a virtual host deletes, or cuts off from their queues. The shovel notices
+ * neither an unroutable message nor the loss of its binding to a source exchange (seen on 4.2.5).
+ *
+ * @param before the whole virtual host
+ */
+export async function findBrokenEnds(before: VhostState, after: VhostState, shovel: Shovel): Promise<Risk[]> {
+  const {vhost} = before.facts
+  const source = toEnd(shovel, 'src')
+  // Without a destination of its own, a shovel publishes to the exchange that a message came from.
+  const {exchange = source.exchange ?? '', queue, key, ...fields} = toEnd(shovel, 'dest')
+  const destination = {...fields, exchange, queue, key}
+  const isDeleted = ({queue, exchange = ''}: End) => {
+    const find = (state: VhostState) => (queue ? state.findQueue(queue) : state.routing.findExchange(exchange))
+    return find(before) !== undefined && find(after) === undefined
+  }
+  const messages =
+    source.localVhost === vhost ? await findForwardedMessages(async () => before, shovel) : {routingKey: key}
+  const losesRoute = () => !queue && findLostRoute(toOutlet(before, exchange), toOutlet(after, exchange), [messages])
+  const broken = [source, destination].filter(
+    (end) => end.localVhost === vhost && (isDeleted(end) || (end === destination && losesRoute())),
+  )
+  return broken.map((end) => {
+    const object = {kind: end.queue ? 'queue' : 'exchange', vhost, name: end.queue ?? end.exchange ?? ''} as const
+    const role = `is the ${end === source ? 'source' : 'destination'} of the shovel '${shovel.name}'`
+    const detail = isDeleted(end) ? role : `${role}, and loses a route for its messages`
+    return toRisk(object, {cause: 'shovel-route', detail})
+  })
 }

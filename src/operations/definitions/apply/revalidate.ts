@@ -16,7 +16,7 @@ import {listDifferences} from '../kinds/values.js'
 import {describeItem, quote} from '../load/naming.js'
 import {loadAffectedState} from '../plan/affected_state.js'
 import {analyseDisconnections, mayDisconnect} from '../plan/disconnections.js'
-import {fetchLinkRisks} from '../plan/links.js'
+import {fetchLinkRisks, fetchShovelRouteRisks, mayBreakShovel} from '../plan/links.js'
 import {fetchVhostContents} from '../plan/live_state.js'
 import type {Outcomes} from '../plan/outcomes.js'
 import {type Change, isPolicyKind, isRiskOf, vhostNameOf} from '../plan/plan.js'
@@ -94,6 +94,7 @@ function isAlreadyApplied({kind, action, item}: Change, liveItem: JsonObject | u
 export const checkRisks: Check = async (execution, changes) => {
   const {client} = execution
   await checkLinkRisks(execution, changes)
+  await checkShovelRoutes(execution, changes)
   await checkDisconnections(execution, changes)
   // The policies of the plan end an idle period too. Waiting before the load keeps the counts of classic queues current.
   await awaitExactCounts(client, await observeDeletedQueues(client, changes, execution.idlePeriods))
@@ -112,6 +113,16 @@ const checkLinkRisks: Check = async (execution, changes) => {
   if (!refused) return
   for (const change of parameterChanges.filter(outcomes.isPending))
     outcomes.fail(change, describeNewRisk(change, refused))
+}
+
+const checkShovelRoutes: Check = async ({client, changes: planned, outcomes, allowsLoss, allowsAnyLoss}, changes) => {
+  if (allowsAnyLoss || !changes.some(mayBreakShovel)) return
+  const risks = await fetchShovelRouteRisks(client, planned.filter(outcomes.isPending))
+  failRiskyChanges(
+    outcomes,
+    changes.filter(mayBreakShovel),
+    risks.filter((risk) => !allowsLoss(risk)),
+  )
 }
 
 /** Checks the temporary queues of the users whom `changes` disconnect. */

@@ -39,7 +39,7 @@ import {hasPluginType} from '../kinds/queues.js'
 import {quote} from '../load/naming.js'
 import {loadAffectedState} from './affected_state.js'
 import {describeClientLosses, fetchClientEffects, noQueueUsers, toBlockingEffects} from './client_effects.js'
-import {fetchLinkRisks} from './links.js'
+import {fetchLinkRisks, fetchShovelRouteRisks} from './links.js'
 import {fetchVhostContents, toResourceRef} from './live_state.js'
 import {
   type Change,
@@ -113,6 +113,7 @@ export async function analyseChanges(
     risks: [
       ...analyses.flatMap((each) => each.risks),
       ...(await fetchLinkRisks(client, changes, () => acceptsAllRisks)),
+      ...(await fetchShovelRouteRisks(client, changes)),
     ],
     notes: analyses.flatMap((each) => each.notes ?? []),
   }

@@ -2,19 +2,22 @@ import {isDeepStrictEqual} from 'node:util'
 import {maxNamedObjects} from '../../../client/api/queues/single.js'
 import {VhostNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {ignoreError} from '../../../lib/errors.js'
+import {groupBy} from '../../../lib/collections.js'
+import {ignoreError, ignoreStatus} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import type {Risk} from '../../../model/risks/risk.js'
 import {NotLoaded} from '../../../model/routing.js'
 import type {VhostState} from '../../../model/vhost_state.js'
+import {listShovels} from '../../replace/shovels.js'
 import {fetchCountIfKnown} from '../../state/counts.js'
-import {loadVhost, type Needs, predictNewVhost, withoutTemporaryPolicies} from '../../state/load.js'
+import {loadVhost, loadWholeVhost, type Needs, predictNewVhost, withoutTemporaryPolicies} from '../../state/load.js'
 import {fetchUpstreamRisks} from '../../state/risks.js'
-import {findBufferRisks, findDestinationRisks, toEnd} from '../../state/shovels.js'
+import {findBrokenEnds, findBufferRisks, findDestinationRisks, toEnd} from '../../state/shovels.js'
 import * as kinds from '../kinds/index.js'
-import type {Kind} from '../kinds/kind.js'
-import {type Change, vhostNameOf} from './plan.js'
+import {itemKeyOf, type Kind} from '../kinds/kind.js'
+import {type Change, replacesQueue, vhostNameOf} from './plan.js'
 import {predictState} from './prediction.js'
+import {removesObject} from './risks.js'
 import {predictDefaultType} from './untyped_queues.js'
 
 type Loader = (vhost: string, needs: Needs) => Promise<VhostState>
@@ -51,6 +54,30 @@ export async function fetchLinkRisks(
     const found =
       isLarge || hasSecretNames(change) ? undefined : await fetchWith(loadPart).catch(ignoreError(NotLoaded))
     risks.push(...(found ?? (await fetchWith(loadWhole))))
+  }
+  return risks
+}
+
+/** Whether a change may take an end or a route from a shovel. A replaced queue keeps its name and its bindings. */
+export const mayBreakShovel = (change: Change): boolean => removesObject(change) && !replacesQueue(change)
+
+/** Finds the ends that `changes` break, of the shovels that remain in any virtual host that the user can see. */
+export async function fetchShovelRouteRisks(client: HttpClient, changes: readonly Change[]): Promise<Risk[]> {
+  if (!changes.some(mayBreakShovel)) return []
+  const changedKeys = new Set(changes.map(({kind, item}) => itemKeyOf(kind, item)))
+  const deletedVhosts = changes.filter(({kind, action}) => kind === kinds.vhost && action === 'delete').map(vhostNameOf)
+  const live = (await listShovels(client, []).catch(ignoreStatus(401, 403))) ?? []
+  const shovels = [
+    ...live.filter((each) => !changedKeys.has(itemKeyOf(kinds.parameter, each)) && !deletedVhosts.includes(each.vhost)),
+    ...changes.filter(({item, action}) => item.component === 'shovel' && action !== 'delete').map(({item}) => item),
+  ]
+  const usedVhosts = new Set(shovels.flatMap((each) => [toEnd(each, 'src').localVhost, toEnd(each, 'dest').localVhost]))
+  const risks: Risk[] = []
+  for (const [vhost, planned] of groupBy(changes, vhostNameOf)) {
+    if (!usedVhosts.has(vhost) || !planned.some(mayBreakShovel)) continue
+    const before = await loadWholeVhost(client, vhost)
+    const after = predictState(before, planned)
+    for (const shovel of shovels) risks.push(...(await findBrokenEnds(before, after, shovel)))
   }
   return risks
 }
