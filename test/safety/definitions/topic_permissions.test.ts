@@ -90,13 +90,12 @@ describe('the topic permissions of a pruned exchange', () => {
     expect({exists: await exists(), grants: await listGrants()}).toEqual({exists: true, grants: [grant]})
   })
 
-  it('are a risk with Khepri if the user cannot see them, and the exchange is a topic exchange', async () => {
-    await send('PUT', '/exchanges/restricted/other', {type: 'direct', durable: true})
-    const options = ['--undo-file', newUndoFile()]
-    expect(await apply('exchanges: [{name: events, type: topic}]', options, asClerk)).toMatchObject({exitCode: 0})
-    const {exitCode, stdout} = await apply('exchanges: []', [], asClerk)
-    expect([exitCode, stdout.includes('only an administrator')]).toEqual(usesKhepri() ? [2, true] : [0, false])
-    expect(await listGrants()).toEqual([grant])
+  it('are no risk to a user who cannot see them', async () => {
+    expect(await apply('exchanges: []', ['--undo-file', newUndoFile()], asClerk)).toMatchObject({exitCode: 0})
+    expect({exists: await exists(), grants: await listGrants()}).toEqual({
+      exists: false,
+      grants: usesKhepri() ? [] : [grant],
+    })
   })
 
   it('are printed if the broker becomes unreachable after the deletion', async ({skip}) => {

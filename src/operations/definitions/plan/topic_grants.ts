@@ -12,7 +12,8 @@ import {predictState} from './prediction.js'
 
 /**
  * Finds the topic permissions that Khepri deletes with an exchange, although the plan keeps them. Without them, users
- * are unrestricted once the exchange is declared again. Those that cannot be set again are risks.
+ * are unrestricted once the exchange is declared again. Those that cannot be set again are risks. Only an administrator
+ * can see them.
  *
  * @param changes the analysed changes of the virtual host
  * @param allChanges those of the whole plan, which may delete users
@@ -28,19 +29,14 @@ export async function analyseTopicGrants(
   if (!topology || deletions.length === 0 || deletions.some(({kind}) => kind === vhostKind)) return {changes, risks: []}
   const after = predictState(before, changes)
   const deleted = topology.exchanges.filter(({name}) => !after.routing.findExchange(name))
-  if (deleted.length === 0 || (await usesMnesia(client))) return {changes, risks: []}
+  if (deleted.length === 0 || !session.isAdministrator(await session.whoami(client)) || (await usesMnesia(client)))
+    return {changes, risks: []}
 
-  const toRisks = (exchanges: readonly {name: string}[], detail?: string) =>
-    exchanges.map(({name}) =>
-      toRisk({kind: 'exchange', vhost, name}, {cause: 'topic-permissions', when: 'now', detail}),
-    )
-  if (!session.isAdministrator(await session.whoami(client))) {
-    const topics = deleted.filter(({type}) => type === 'topic')
-    return {changes, risks: toRisks(topics, 'may have topic permissions, which only an administrator can see and keep')}
-  }
   const names = new Set<unknown>((await listKeptGrants(client, vhost, allChanges)).map((grant) => grant.exchange))
   const restricted = deleted.filter(({name}) => names.has(name))
-  if (!(await canKeepTopicGrants(client))) return {changes, risks: toRisks(restricted)}
+  const hazard = {cause: 'topic-permissions', when: 'now'} as const
+  if (!(await canKeepTopicGrants(client)))
+    return {changes, risks: restricted.map(({name}) => toRisk({kind: 'exchange', vhost, name}, hazard))}
   const withRestricted = (change: Change): Change => {
     const {kind, action, item, effects} = change
     // An auto-delete exchange goes with its last binding.

@@ -589,6 +589,13 @@ describe('--expect', () => {
   })
 })
 
+it('a user who cannot see topic permissions deletes a topic exchange without a risk', async () => {
+  broker.addExchange('x', 'topic')
+  broker.responses.set('/feature-flags', [{name: 'khepri_db', state: 'enabled'}])
+  setTags('policymaker')
+  expect(await listRisks(absent({exchanges: [{name: 'x'}]}))).toBe('')
+})
+
 describe('--undo-file', () => {
   it('has the deleted objects, and those that the broker deletes with them', async () => {
     const grant = {vhost: '/', user: 'guest', exchange: 'x', write: '', read: ''}
