@@ -2,8 +2,10 @@ import {ActionCommand} from '../cli/base/action.js'
 import {bindingArgs, bindingFlags, describeBinding, parseBinding} from '../cli/flags/bindings.js'
 import {ifExistsFlag} from '../cli/parser/flags.js'
 import * as bindings from '../client/api/bindings/index.js'
+import {keepTopicGrants} from '../client/api/permissions/topic_retention.js'
 import * as queues from '../client/api/queues/index.js'
 import {NoSuchObject, ToolError} from '../lib/errors.js'
+import {findTopicGrantLoss} from '../operations/state/topic_grants.js'
 
 export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
   static override isExtension = true
@@ -20,6 +22,10 @@ export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
   static override verifyWith = 'list_bindings'
   static override args = bindingArgs
   static override flags = {...bindingFlags, ...ifExistsFlag}
+  static override exits = {
+    ...ActionCommand.exits,
+    differs: 'Nothing was changed, because topic permissions would be lost',
+  }
 
   protected override banner() {
     return `Deleting the binding of ${describeBinding(this.args, this.flags)} ...`
@@ -50,7 +56,11 @@ export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
         notes: lines,
       })
     }
-    await bindings.remove(this.client, {...binding, ...first})
+    const target = {...binding, ...first}
+    const {restricted, blocker} = await findTopicGrantLoss(this.client, binding.vhost, {binding: target})
+    if (blocker) throw ToolError.bare(`Nothing was deleted. ${blocker}`, 'differs')
+    const names = restricted.map(({name}) => name)
+    await keepTopicGrants(this.client, binding.vhost, names, () => bindings.remove(this.client, target))
     // 3.10.8 responds with 204 but keeps the binding if the exchange was imported without `auto_delete`. A failed check
     // is no reason to report the deletion as failed.
     const remaining = await bindings.listBetween(this.client, binding).catch(() => [])

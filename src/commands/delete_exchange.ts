@@ -4,15 +4,13 @@ import {RemovalCommand} from '../cli/base/removal.js'
 import {bulkFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
 import {exchangeColumns} from '../cli/views/exchanges.js'
 import * as exchanges from '../client/api/exchanges/index.js'
-import {usesMnesia} from '../client/api/features.js'
 import {findOrList} from '../client/api/lookup.js'
-import * as permissions from '../client/api/permissions/index.js'
-import {canKeepTopicGrants, keepTopicGrants} from '../client/api/permissions/topic_retention.js'
-import * as session from '../client/api/session/index.js'
+import {keepTopicGrants} from '../client/api/permissions/topic_retention.js'
 import {ExchangeNotFound} from '../client/broker_errors.js'
 import type {HttpClient} from '../client/http/client.js'
 import {NoSuchObject, ToolError} from '../lib/errors.js'
 import type {Exchange} from '../model/topology.js'
+import {findTopicGrantLoss, type TopicGrantLoss} from '../operations/state/topic_grants.js'
 
 export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange, Exchange> {
   static override isExtension = true
@@ -39,9 +37,7 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
   static override defaultColumns = ['name', 'type']
   static override wording = {one: 'exchange', many: 'exchanges', verb: 'delete', done: 'deleted'}
 
-  /** The selected exchanges whose topic permissions the broker would delete. */
-  #restrictedNames: string[] = []
-  #blocker: string | undefined
+  #loss: TopicGrantLoss = {restricted: []}
 
   protected override banner() {
     return `Deleting exchange '${this.args.exchange}' in vhost '${this.flags.vhost}' ...`
@@ -58,7 +54,7 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
           () => exchanges.list(client, flags.vhost, fields),
         ),
       inspect: (selected: readonly Exchange[]) => this.#inspect(selected),
-      findBlocker: () => this.#blocker,
+      findBlocker: () => this.#loss.blocker,
       remove: ({name}: Exchange, client: HttpClient) => this.#remove(client, name),
     }
   }
@@ -71,7 +67,7 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
     if (exchange && name.startsWith('amq.'))
       throw new ToolError(`exchange '${name}' is built in, so it cannot be deleted.`, 'noPermission')
     await this.#inspect(exchange ? [exchange] : [])
-    if (this.#blocker) throw ToolError.bare(`Nothing was deleted. ${this.#blocker}`, 'differs')
+    if (this.#loss.blocker) throw ToolError.bare(`Nothing was deleted. ${this.#loss.blocker}`, 'differs')
     try {
       await this.#remove(this.client, name)
     } catch (error) {
@@ -80,25 +76,19 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
     }
   }
 
-  /** Finds the topic permissions that would go with the exchanges. Only an administrator can see them. */
   async #inspect(selected: readonly Exchange[]): Promise<void> {
-    const {client, flags} = this
-    const names = new Set(selected.filter(({type}) => type === 'topic').map(({name}) => name))
-    if (names.size === 0 || !session.isAdministrator(await session.whoami(client))) return
-    const grants = (await permissions.listTopicsInVhost(client, flags.vhost)).filter(({exchange}) =>
-      names.has(exchange),
-    )
-    const [first] = grants
-    if (!first || (await usesMnesia(client))) return
-    this.#restrictedNames = grants.map(({exchange}) => exchange)
-    if (await canKeepTopicGrants(client)) return
-    const command = client.formatCommand(['clear_topic_permissions', '-p', flags.vhost, first.user, first.exchange])
-    this.#blocker = `The broker would also delete topic permissions, so their users would be unrestricted if the exchange is declared again. If that is intended, clear each of them first, as with: ${command}`
+    if (selected.length === 0) return
+    this.#loss = await findTopicGrantLoss(this.client, this.flags.vhost, {
+      exchangeNames: selected.map(({name}) => name),
+    })
   }
 
   #remove(client: HttpClient, name: string): Promise<unknown> {
     const {vhost, 'if-unused': ifUnused} = this.flags
-    const restricted = this.#restrictedNames.includes(name) ? [name] : []
+    // An auto-delete exchange may go with any of the selected ones.
+    const restricted = this.#loss.restricted.flatMap((each) =>
+      each.auto_delete || each.name === name ? each.name : [],
+    )
     return keepTopicGrants(this.client, vhost, restricted, () => exchanges.remove(client, vhost, name, ifUnused))
   }
 }

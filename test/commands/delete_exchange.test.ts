@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import {testSelection} from '../helpers/base_commands.js'
 import {FakeBroker} from '../helpers/fake_broker.js'
-import {management, notFound} from '../helpers/management.js'
+import {management, mockWhoami, notFound} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 describe('delete_exchange', () => {
@@ -15,6 +15,7 @@ describe('delete_exchange', () => {
     pluralNoun: 'exchanges',
     pastParticiple: 'deleted',
     list: (names) => {
+      management().get('/api/whoami').optionally().reply(200, {name: 'guest', tags: []})
       const exchanges = names.map((name) => ({name, type: 'fanout'}))
       management()
         .get('/api/exchanges/orders')
@@ -34,6 +35,7 @@ it.each([
 ])(
   'after a 400 for the deletion and a %i for the exchange, delete_exchange exits with %i',
   async (status, exitCode) => {
+    mockWhoami([])
     management().get('/api/exchanges/%2F/events').twice().reply(200, {name: 'events'})
     management().delete('/api/exchanges/%2F/events').reply(400, {error: 'bad_request', reason: 'function_clause'})
     management()

@@ -144,6 +144,17 @@ describe.each([
   })
 })
 
+it('delete_binding keeps the topic permissions of an auto-delete exchange, or refuses', async () => {
+  await send('DELETE', '/exchanges/restricted/events')
+  await send('PUT', '/exchanges/restricted/events', {type: 'topic', durable: true, auto_delete: true})
+  await send('PUT', '/topic-permissions/restricted/clerk', grant)
+  await send('PUT', '/queues/restricted/one', {durable: true})
+  await send('POST', '/bindings/restricted/e/events/q/one', {routing_key: '#'})
+  const {exitCode} = await runRmqctl(broker, ['delete_binding', '-p', 'restricted', 'events', 'one'], asRmqctl)
+  expect({exitCode, exists: await exists()}).toEqual({exitCode: needsExchange() ? 2 : 0, exists: needsExchange()})
+  expect(await listGrants()).toEqual([grant])
+})
+
 describe('the topic permissions of a replaced exchange', () => {
   const replaced = 'exchanges: [{name: events, type: topic, arguments: {alternate-exchange: amq.fanout}}]'
 

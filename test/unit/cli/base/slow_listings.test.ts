@@ -53,6 +53,7 @@ describe('a bulk removal after a slow listing', () => {
       .get('/api/whoami')
       .optionally()
       .reply(200, {name: 'guest', tags: ['administrator']})
+    api.get('/api/vhosts/%2F/topic-permissions').optionally().reply(200, [])
     api
       .get(`/api/${path}`)
       .query(true)
