@@ -26,7 +26,7 @@ export default class SetGlobalParameter extends ActionCommand<typeof SetGlobalPa
   protected override async perform() {
     const {name, value} = this.args
     await parameters
-      .setGlobal(this.client, {name, value: await parseJsonArgument(this.io, value)})
+      .setGlobal(this.client, {name, value: await parseJsonArgument(this.client, this.io, value)})
       .catch(translateStatus({400: ({reason, cause}) => rejectionError(reason, cause)}))
   }
 }

@@ -30,7 +30,7 @@ export default class SetParameter extends ActionCommand<typeof SetParameter> {
 
   protected override async perform() {
     const {component_name: component, name} = this.args
-    const value = await parseJsonArgument(this.io, this.args.value)
+    const value = await parseJsonArgument(this.client, this.io, this.args.value)
     await parameters.set(this.client, {vhost: this.flags.vhost, component, name, value}).catch((error) => {
       const advice = error instanceof UnknownComponent && suggestComponentPlugin(error.subject)
       if (advice) this.io.warn(advice)

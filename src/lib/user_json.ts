@@ -11,19 +11,23 @@ export class InvalidJson extends SyntaxError {
   }
 }
 
+/** JSON in which an object has two different values for a key. Parsers disagree on which one counts. */
+export class DuplicateKey extends InvalidJson {}
+
 /**
- * Parses JSON that a person may have written, to the same values as `parse`. Of a repeated key, the last value counts.
+ * Parses JSON that a person may have written, to the same values as `parse`.
  *
- * @throws InvalidJson, with `refusesDuplicates` also for a key with two values
+ * @param keptValue which value of a repeated key counts, for the emulation of another tool
+ * @throws InvalidJson, and DuplicateKey unless `keptValue` is given
  */
-export async function parseUserJson(text: string, {refusesDuplicates = false} = {}): Promise<Json> {
+export async function parseUserJson(text: string, keptValue?: 'first' | 'last'): Promise<Json> {
   const lossless = await import('lossless-json')
   try {
     const value = lossless.parse(text, undefined, {
       parseNumber,
-      onDuplicateKey({key, position, newValue}) {
-        if (!refusesDuplicates) return newValue
-        throw new InvalidJson(`the key ${JSON.stringify(key)} is duplicated`, formatPosition(text, position))
+      onDuplicateKey({key, position, oldValue, newValue}) {
+        if (keptValue) return keptValue === 'first' ? oldValue : newValue
+        throw new DuplicateKey(`the key ${JSON.stringify(key)} is duplicated`, formatPosition(text, position))
       },
     })
     if (!isTooDeep(value)) return value as Json

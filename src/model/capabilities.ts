@@ -441,6 +441,8 @@ const capabilities = {
   cliPolicyColumns: {since: ['3.9.27', '3.10.13', '3.11.5'], source: 'deps/rabbitmq_cli'},
   /** rabbitmqctl's error for an invalid JSON argument, such as a policy definition, quotes that argument. */
   cliQuotesInvalidJson: {since: '3.11', source: 'rabbit_policy.erl'},
+  /** Of a key that is repeated in a JSON argument, the first value counts instead of the last. */
+  firstJsonKeyWins: {since: '3.11', source: 'rabbit_json.erl; seen on 3.9.9 and 4.2.5'},
   /** The CLI tools no longer describe the super stream commands as experimental. */
   cliStableSuperStreams: {since: '3.11', source: 'deps/rabbitmq_cli'},
   /** The output of `await_online_quorum_plus_one` mentions streams as well as quorum queues. */

@@ -38,7 +38,7 @@ export function testInvalidJson(argv: string[]) {
   }
   for (const [text, reason] of [
     ['{max-length:5}', '1:2: quoted object key expected'],
-    ['{"a":1,"a":2', "1:13: quoted object key or end of object '}' expected but reached end of input"],
+    ['{"a":1,"b":2', "1:13: quoted object key or end of object '}' expected but reached end of input"],
     ['['.repeat(20_000), 'it is nested too deeply'],
   ] as const) {
     it(`${argv.join(' ')} reports where ${text.slice(0, 20)} is invalid, without a request`, async () => {

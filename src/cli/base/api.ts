@@ -159,7 +159,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     if (effect === 'read' || this.invocation.tool.isCompatibilityMode) return
     if (isExtension) return this.work().catch(ignoreError(DryRunEnd))
     for (const value of Object.values<unknown>(this.args))
-      if (value instanceof JsonSource) await parseJsonArgument(this.io, value)
+      if (value instanceof JsonSource) await parseJsonArgument(this.client, this.io, value)
   }
 
   /** Has the changes so far summarised on stderr if a signal ends the command. */

@@ -63,9 +63,13 @@ export async function readDefinitionsText(io: Io, path: string | undefined): Pro
   return text
 }
 
-/** Parses JSON definitions. @throws ToolError (65) that does not quote the text, which may contain secrets */
+/**
+ * Parses JSON definitions. Of a repeated key, the last value counts, as in rabbitmqctl's import (seen on 4.2.5).
+ *
+ * @throws ToolError (65) that does not quote the text, which may contain secrets
+ */
 export async function parseDefinitions(text: string): Promise<JsonObject> {
-  const value = await parseUserJson(text).catch(({message}: Error) => {
+  const value = await parseUserJson(text, 'last').catch(({message}: Error) => {
     throw createDataError(`Failed to deserialise input (format: JSON) (error: ${message})`)
   })
   if (value && Object.getPrototypeOf(value) === Object.prototype) return value as JsonObject

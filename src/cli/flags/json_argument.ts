@@ -6,7 +6,7 @@ import {prettyPrintAfter} from '../../lib/erlang/print.js'
 import {atom, Tuple} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
 import type {Json, JsonObject} from '../../lib/json.js'
-import {parseUserJson} from '../../lib/user_json.js'
+import {DuplicateKey, parseUserJson} from '../../lib/user_json.js'
 import type {Io} from '../../output/io.js'
 import {JsonSource} from '../parser/json_source.js'
 
@@ -20,10 +20,17 @@ export const jsonArg = (description: string) =>
 
 const createDecodingError = () => rejectionError('JSON decoding error. Reason: badarg')
 
-/** @throws ToolError (69), in compatibility mode that of rabbitmqctl 3.10.8, which does not quote the value */
-export const parseJsonArgument = (io: Io, {text}: JsonSource): Promise<Json> =>
-  parseUserJson(text).catch(({message}: Error) => {
-    throw io.options.isCompatibilityMode ? createDecodingError() : createDetailedError(text, message)
+/**
+ * Parses a JSON argument. A repeated key is refused, except in compatibility mode.
+ *
+ * @throws ToolError (69), in compatibility mode that of rabbitmqctl 3.10.8, which does not quote the value
+ */
+export const parseJsonArgument = (client: HttpClient, io: Io, {text}: JsonSource): Promise<Json> =>
+  parseUserJson(text).catch(async (error: Error) => {
+    if (!io.options.isCompatibilityMode) throw createDetailedError(text, error)
+    const keptValue =
+      error instanceof DuplicateKey && (await nodeSupports(client, 'firstJsonKeyWins')) ? 'first' : 'last'
+    return parseUserJson(text, keptValue).catch(() => Promise.reject(createDecodingError()))
   })
 
 /**
@@ -39,7 +46,7 @@ export async function parseObjectArgument(
   source: JsonSource,
   subject: string,
 ): Promise<JsonObject> {
-  const value = await parseJsonArgument(io, source).catch(async (error) => {
+  const value = await parseJsonArgument(client, io, source).catch(async (error) => {
     if (!io.options.isCompatibilityMode) throw error
     throw (await nodeSupports(client, 'cliQuotesInvalidJson')) ? createQuotingError(source.text) : createDecodingError()
   })
@@ -47,12 +54,13 @@ export async function parseObjectArgument(
   throw rejectionError(`${subject} must be a JSON object`)
 }
 
-function createDetailedError(text: string, reason: string): ToolError {
+function createDetailedError(text: string, error: Error): ToolError {
   const hasLostQuotes = !/["\u201c]/.test(text) && /^\s*[[{]/.test(text)
   const advice = hasLostQuotes
     ? 'It has no double quotes, which the shell may have removed. Quote the whole argument, or put the JSON in a file and pass "@FILE" instead.'
     : 'To avoid shell quoting, put the JSON in a file, and pass "@FILE" instead.'
-  return new ToolError(`the value is not valid JSON: ${reason}.`, 'unavailable', {notes: [advice]})
+  const notes = error instanceof DuplicateKey ? [] : [advice]
+  return new ToolError(`the value is not valid JSON: ${error.message}.`, 'unavailable', {notes})
 }
 
 function createQuotingError(text: string): ToolError {

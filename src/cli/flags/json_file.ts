@@ -35,7 +35,7 @@ async function readValidJson(io: Io, path: string): Promise<string> {
     throw createError(code === 'ENOENT' ? 'does not exist' : `cannot be read (${code})`)
   })
   if (text.trim() === '') throw createError('is empty')
-  await parseUserJson(text).catch(({message}: Error) => {
+  await parseUserJson(text, io.options.isCompatibilityMode ? 'first' : undefined).catch(({message}: Error) => {
     throw createError(`is not valid JSON: ${message}`)
   })
   return text

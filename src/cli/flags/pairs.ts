@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import {UsageError} from '../../lib/errors.js'
 import {Float} from '../../lib/float.js'
 import {isObject, type Json, stringify} from '../../lib/json.js'
-import {parseUserJson} from '../../lib/user_json.js'
+import {DuplicateKey, parseUserJson} from '../../lib/user_json.js'
 import {repeatable} from '../parser/flags.js'
 
 export const pairsFlag = (summary: string) => repeatable({helpValue: '<name=value>', summary})
@@ -21,7 +21,7 @@ export const declarationFlags = {
  * typed and fits 64 bits, so that an ID or a version such as `1.10` stays intact.
  *
  * @param expectsString whether the value for a name stays a string even if it looks like a number
- * @throws UsageError (64) for a pair without `=`, and for an array or an object with an integer beyond 64 bits
+ * @throws UsageError (64) for a pair without `=`, and for JSON with a duplicate key or a nested integer beyond 64 bits
  */
 export async function parsePairs(
   flagName: string,
@@ -33,7 +33,7 @@ export async function parsePairs(
     const separatorIndex = assignment.indexOf('=')
     if (separatorIndex < 1) throw new UsageError(`--${flagName} expects name=value, got ${JSON.stringify(assignment)}`)
     const text = assignment.slice(separatorIndex + 1)
-    const value = await parseValue(text)
+    const value = await parseValue(flagName, text)
     if (overflows(value))
       throw new UsageError(
         `--${flagName} has an integer beyond 64 bits in ${JSON.stringify(assignment)}: put it in quotes`,
@@ -44,8 +44,11 @@ export async function parsePairs(
   return Object.fromEntries(pairs)
 }
 
-async function parseValue(text: string): Promise<Json> {
-  const value = await parseUserJson(text).catch(() => text)
+async function parseValue(flagName: string, text: string): Promise<Json> {
+  const value = await parseUserJson(text).catch((error: unknown) => {
+    if (error instanceof DuplicateKey) throw new UsageError(`--${flagName} has invalid JSON: ${error.reason}`)
+    return text
+  })
   const isNumber = typeof value === 'number' || typeof value === 'bigint' || value instanceof Float
   return isNumber && (overflows(value) || (await stringify(value)) !== text) ? text : value
 }

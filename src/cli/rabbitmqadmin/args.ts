@@ -48,7 +48,7 @@ const redactArg = (arg: string, previous = '') => redactSecrets(arg, previous.re
 
 async function parseJson(text: string): Promise<Json> {
   try {
-    return await parseUserJson(text)
+    return await parseUserJson(text, 'last')
   } catch {
     throw new InvalidJsonError(redactSecrets(text))
   }

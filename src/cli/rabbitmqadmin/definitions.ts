@@ -34,7 +34,8 @@ export async function importDefinitions(session: AdminSession, args: readonly st
   const file = parseFileArgument(args)
   const apiPath = getDefinitionsPath(session)
   const text = await readTextFile(file, inputLimits.document).catch(throwFileError(file, 'read'))
-  const parsed = await parseUserJson(text).catch(() => {
+  // The Python script sends the file unparsed, and from 3.11 on the broker takes the first value of a repeated key.
+  const parsed = await parseUserJson(text, 'first').catch(() => {
     // The parser's message may quote a password.
     throw new AdminCommandError(`The file ${file} is not valid JSON.`)
   })

@@ -1,9 +1,9 @@
 import {dirname} from 'node:path'
 import {describe, expect, it} from 'vitest'
 
-import {management} from '../../helpers/management.js'
+import {management, mockOverview} from '../../helpers/management.js'
 import {mockNetwork} from '../../helpers/network.js'
-import {run} from '../../helpers/run.js'
+import {run, runAs} from '../../helpers/run.js'
 import {manifest} from '../../helpers/sources.js'
 import {writeTemporaryFile} from '../../helpers/stub_broker.js'
 
@@ -32,10 +32,42 @@ describe.each(jsonArguments)('<$name> of $id', ({id, name, description, names}) 
     expect(await runWith('@missing.json')).toEqual({exitCode: 65, stdout: '', stderr})
   })
 
+  it('is refused if a key has two values, at any depth', async () => {
+    const stderr = expect.stringMatching(/1:15: the key "b" is duplicated\.\n$/)
+    expect(await runWith('{"a":[{"b":9,"b":1}]}')).toMatchObject({exitCode: 69, stderr})
+    expect(await runWith(toArgument('{"a":[{"b":9,"b":1}]}'))).toMatchObject({exitCode: 65, stderr})
+    expect(await runWith('{"b":1,"b":1,"a":{"b":9}}')).toMatchObject({exitCode: 0})
+  })
+
   it('is not printed if it comes from a file', async () => {
     const {exitCode, stdout, stderr} = await runWith(toArgument('{"confidential":1}'))
     expect(exitCode).toBe(0)
     expect(stdout + stderr).not.toContain('confidential')
+  })
+})
+
+describe('a key with two values', () => {
+  const json = '{"max-length":1000,"max-length":1}'
+
+  it.each([
+    ['4.2.5', 1000],
+    ['3.10.8', 1],
+  ])('is read as by rabbitmqctl %s in compatibility mode', async (version, length) => {
+    for (const argument of [json, toArgument(json)]) {
+      mockOverview(version)
+      const api = management()
+        .put('/api/global-parameters/p', {value: {'max-length': length}})
+        .reply(204)
+      expect(await runAs('rabbitmqctl', {}, ...setGlobal, argument)).toMatchObject({exitCode: 0})
+      api.done()
+    }
+  })
+
+  it('is refused in a name=value pair, and in the body of a request', async () => {
+    const stderr = expect.stringContaining('the key "max-length" is duplicated')
+    expect(await run('declare_queue', 'q', '--argument', `a=${json}`)).toMatchObject({exitCode: 64, stderr})
+    const input = toArgument(json).slice(1)
+    expect(await run('api', 'policies/a/b', '-X', 'PUT', '--input', input)).toMatchObject({exitCode: 65, stderr})
   })
 })
 

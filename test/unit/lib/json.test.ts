@@ -27,7 +27,7 @@ describe('json', () => {
   for (const [text, value] of cases) {
     it(`reads ${text}`, async () => {
       expect(parse(text)).toStrictEqual(value)
-      expect(await parseUserJson(text)).toStrictEqual(value)
+      expect(await parseUserJson(text, 'last')).toStrictEqual(value)
     })
   }
 

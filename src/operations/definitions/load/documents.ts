@@ -101,7 +101,7 @@ async function readFileDocuments(io: Io, path: string, notes: string[]): Promise
 }
 
 async function readJson(file: string, text: string): Promise<DefinitionsDocument> {
-  const value = await parseUserJson(text, {refusesDuplicates: true}).catch(({reason, position}: InvalidJson) => {
+  const value = await parseUserJson(text).catch(({reason, position}: InvalidJson) => {
     throw fileError(file, `${reason}.`, position)
   })
   return {file, value: requireObject(file, value), lineOf: createJsonLineFinder(text)}

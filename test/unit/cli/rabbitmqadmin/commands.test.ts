@@ -94,6 +94,18 @@ describe('rabbitmqadmin', () => {
     expect(broker.writes).toEqual([])
   })
 
+  it('takes the value of a repeated key that the Python script would store', async () => {
+    const definition = '{"max-length":9,"max-length":1}'
+    await admin(`declare policy name=last pattern=a definition=${definition}`)
+    await admin(
+      `import ${writeDefinitionsFile(`{"policies":[{"vhost":"/","name":"first","definition":${definition}}]}`)}`,
+    )
+    expect([...broker.policies.values()]).toMatchObject([
+      {definition: {'max-length': 1}},
+      {definition: {'max-length': 9}},
+    ])
+  })
+
   it('exits with 1 if the broker refuses access', async () => {
     broker.on(/^DELETE /, () => accessRefused)
     expect(await admin('delete queue name=orders')).toMatchObject({
