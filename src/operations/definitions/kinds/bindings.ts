@@ -24,12 +24,19 @@ export const binding: Kind = {
     source: {type: 'string', description: 'Source exchange'},
     destination: {type: 'string', description: 'Destination queue or exchange'},
     destination_type: {enum: ['queue', 'exchange'], default: 'queue'},
-    routing_key: {type: 'string', default: ''},
-    arguments: {$ref: '#/definitions/map'},
+    routing_key: {type: ['string', 'null'], default: ''},
+    arguments: {$ref: '#/definitions/binding_arguments'},
     properties_key: {type: 'string', description: 'Ignored'},
   }),
-  normalize: ({vhost, source, destination_type = 'queue', destination, routing_key = '', arguments: args}) =>
-    ({vhost, source, destination_type, destination, routing_key, arguments: toMap(args)}) as JsonObject,
+  normalize: ({vhost, source, destination_type = 'queue', destination, routing_key, arguments: args}) =>
+    ({
+      vhost,
+      source,
+      destination_type,
+      destination,
+      routing_key: routing_key ?? '',
+      arguments: toMap(args),
+    }) as JsonObject,
   list: (client, vhosts) => listAcrossVhosts(vhosts, (vhost) => listWith(bindings.listDeclared, client, vhost)),
   listAll: (client, vhosts) => listAcrossVhosts(vhosts, (vhost) => listWith(bindings.list, client, vhost)),
   async find(client, item) {

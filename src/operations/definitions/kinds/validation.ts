@@ -2,6 +2,7 @@
 import {type OutputUnit, type Schema, type SchemaObject, Validator} from '@cfworker/json-schema'
 import {parseMaxAgeMs} from '../../../client/api/streams/arguments.js'
 import {mapValues} from '../../../lib/collections.js'
+import {Float} from '../../../lib/float.js'
 import {isObject, type Json, someScalar} from '../../../lib/json.js'
 import {isValidBytePattern} from '../../../model/byte_pattern.js'
 import type {DocumentPath} from './values.js'
@@ -43,8 +44,11 @@ export function validate(schema: object, value: Json, isPatch = false): SchemaVi
   // This is faster, because it tracks no locations.
   if (validator.is(input)) return []
   return validator.validate(input).errors.flatMap((error) => {
-    const message = isPatch && error.keyword === 'required' ? undefined : describeValidationError(error, validator)
-    return message === undefined ? [] : {path: toDocumentPath(error), keyword: error.keyword, message}
+    if (isPatch && error.keyword === 'required') return []
+    const path = toDocumentPath(error)
+    const found = path.reduce<unknown>((parent, segment) => Object(parent)[segment], input)
+    const message = describeValidationError(error, validator, found)
+    return message === undefined ? [] : {path, keyword: error.keyword, message}
   })
 }
 
@@ -81,16 +85,21 @@ const typeDescriptions: Readonly<Record<string, string>> = {
   string: 'a string',
 }
 
+function describeTypeError(type: string, value: unknown): string {
+  // To the validator, a whole float such as `1.0` is no number.
+  if (type === 'number' && value instanceof Float) return 'must be an integer'
+  const isScalar = !Array.isArray(value) && !isObject(value)
+  return `must be ${typeDescriptions[type]}${type === 'string' && isScalar ? ': put it in quotes' : ''}`
+}
+
 /** Rewords a schema error, such as `must be a list`. Returns `undefined` for an error that only wraps a nested error. */
 function describeValidationError(
   {keyword, keywordLocation, params = {}}: OutputUnit,
   validator: Validator,
+  value: unknown,
 ): string | undefined {
-  if (keyword === 'type') {
-    const [type = ''] = [params.expectedType].flat()
-    const isScalar = params.actualType !== 'array' && params.actualType !== 'object'
-    return `must be ${typeDescriptions[type]}${type === 'string' && isScalar ? ': put it in quotes' : ''}`
-  }
+  if (value === null && (keyword === 'type' || keyword === 'enum')) return 'has no value'
+  if (keyword === 'type') return describeTypeError([params.expectedType].flat()[0] ?? '', value)
   if (keyword === 'enum') return `must be one of ${findSubschema(validator, keywordLocation).enum?.join(', ')}`
   if (keyword === 'format') return formats[params.format ?? '']?.message
   if (keyword === 'minimum') return `must be at least ${params.limit}`

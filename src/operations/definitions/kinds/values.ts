@@ -44,9 +44,9 @@ function compareMaps(name: string, to: JsonObject, from: JsonObject): Difference
     }))
 }
 
-/** Whether a value is an empty string, array or object. */
+/** Whether a value is null, or an empty string, array or object. */
 export const isEmptyValue = (value: Json): boolean =>
-  value === '' || (typeof value === 'object' && value !== null && Object.keys(value).length === 0)
+  value === '' || value === null || (typeof value === 'object' && Object.keys(value).length === 0)
 
 /** Formats a value for display: a non-empty string without quotes, anything else as JSON. */
 export const formatFieldValue = (value: Json): string =>

@@ -10,7 +10,7 @@ import {describeMistakenType} from './known_settings.js'
 const vhostFields = ['name', 'description', 'tags', 'default_queue_type', 'metadata', 'protected_from_deletion']
 
 const metadataSchemas = {
-  description: {type: 'string'},
+  description: {type: ['string', 'null']},
   tags: {$ref: '#/definitions/tags'},
   default_queue_type: {type: 'string', description: 'classic, quorum or stream'},
   protected_from_deletion: {type: 'boolean', default: false, description: 'From RabbitMQ 4.0.6 on'},
@@ -41,7 +41,7 @@ export const vhost: Kind = {
     const {description, tags, default_queue_type: type, protected_from_deletion} = fields
     return omitUndefined({
       name,
-      description,
+      description: description ?? undefined,
       tags: tags === undefined ? undefined : session.parseTags(tags as string).toSorted(),
       default_queue_type: type && type !== 'undefined' ? type : undefined,
       protected_from_deletion,

@@ -8,6 +8,9 @@ import type {DocumentPath} from '../kinds/values.js'
 /** The schema of a map. Some exports of RabbitMQ 3.x represent a map as a list of pairs. */
 const map = {type: ['object', 'array']}
 
+/** `arguments:` without a value means none. */
+const argumentMap = {type: [...map.type, 'null']}
+
 const listSchema = (category: string) => ({
   type: 'array',
   items: kinds.find((kind) => kind.category === category)?.schema ?? {},
@@ -82,18 +85,21 @@ export const schema = {
   },
   definitions: {
     vhost: {type: 'string', minLength: 1, description: 'Defaults to rmqctl.vhost'},
-    map,
+    binding_arguments: argumentMap,
     policy_settings: {...map, properties: policySettings},
-    queue_arguments: {...map, properties: queueArguments},
+    queue_arguments: {...argumentMap, properties: queueArguments},
     operator_policy: {...map, properties: policyFields},
     limits: {...map, properties: limits},
-    exchange_arguments: {...map, properties: exchangeArguments},
+    exchange_arguments: {...argumentMap, properties: exchangeArguments},
     tags: {type: ['array', 'string'], items: {type: 'string'}},
   },
 }
 
 /** `Kind.listArgumentProblems` checks arguments, once overrides have been merged and the type of a queue is known. */
-const documentSchema = {...schema, definitions: {...schema.definitions, queue_arguments: map, exchange_arguments: map}}
+const documentSchema = {
+  ...schema,
+  definitions: {...schema.definitions, queue_arguments: argumentMap, exchange_arguments: argumentMap},
+}
 
 /**
  * Validates a document against the schema. Returns an empty array if it is valid.
@@ -124,4 +130,4 @@ function schemaAt(path: DocumentPath): Subschema {
 export const listFieldsAt = (path: DocumentPath): string[] => Object.keys(schemaAt(path).properties ?? {})
 
 /** Whether the schema requires a string at a path, even if the value looks like a number. */
-export const expectsString = (path: DocumentPath): boolean => schemaAt(path).type === 'string'
+export const expectsString = (path: DocumentPath): boolean => [schemaAt(path).type].flat()[0] === 'string'

@@ -116,6 +116,7 @@ function resolveAliases(node: unknown, fail: Fail, anchors = new Map<string, Exp
   if (yaml.isPair(node)) {
     node.key = toTextKey(resolveChild(node.key), fail)
     node.value = resolveChild(node.value)
+    rejectLostText(node, fail)
     stripFinalNewline(node)
   }
   expansion.size = size
@@ -141,6 +142,15 @@ function toTextKey(key: unknown, fail: Fail): unknown {
   return yaml.isScalar(key) && !['string', 'symbol'].includes(typeof key.value)
     ? Object.assign(new yaml.Scalar(key.source), {range: key.range})
     : key
+}
+
+/** To YAML, `routing_key: #` has no value, which would silently become the empty key. */
+function rejectLostText({key, value}: yaml.Pair, fail: Fail): void {
+  if (!yaml.isScalar(key) || !yaml.isScalar(value) || value.source !== '' || value.value !== null) return
+  // A comment on the next line belongs to the value too, but leaves it right behind the colon.
+  const isOnLine = Number(value.range?.[0]) > Number(key.range?.[1]) + ':'.length
+  if (isOnLine && (value.comment ?? value.anchor) && /^(routing_key|password)$/.test(String(key.value)))
+    fail(`# starts a comment, and & an anchor. ${quotingCure}`, value.range?.[0])
 }
 
 /** A block (`|` or `>`) ends with a newline, as a file does, and that is no part of a credential. */

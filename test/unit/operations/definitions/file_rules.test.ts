@@ -1,8 +1,11 @@
 import {writeFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {describe, expect, it} from 'vitest'
+import type {JsonObject} from '../../../../src/lib/json.js'
 import {serializeDefinitions} from '../../../../src/operations/definitions/export/serialize.js'
-import {parseYaml} from '../../../../src/operations/definitions/load/yaml.js'
+import {toDesiredState} from '../../../../src/operations/definitions/load/reader.js'
+import {parseYaml, type YamlDocument} from '../../../../src/operations/definitions/load/yaml.js'
+import {createTestContext} from '../../../helpers/context.js'
 import {writeDefinitionsFile as write} from '../../../helpers/definitions_file.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {runProcess} from '../../../helpers/process.js'
@@ -205,6 +208,39 @@ describe('YAML', () => {
     const padding = 'a'.repeat(30e6)
     expect(await validate(`description: ${padding}`)).toMatchObject(refusal('larger than the limit of 30 MB'))
     expect(await validate(`{"description": "${padding}"}`)).toMatchObject(valid(0))
+  })
+})
+
+describe.each(['', 'rabbit_version: 4.2.5\n'])('a field without a value, after %j', (header) => {
+  const load = async (text: string) => {
+    const [{value}] = parseYaml(header + text, Error) as [YamlDocument]
+    const options = {context: createTestContext(), defaultVhost: '/', isValidationOnly: true}
+    const {present, notes} = await toDesiredState('desired.yaml', value as JsonObject, options)
+    return {items: [...present.values()].map(({item}) => item), notes}
+  }
+
+  it.each([
+    ['vhosts:\n- name: a\n', '  description:'],
+    ['vhosts:\n- name: a\n', '  metadata: {description: null}'],
+    ['queues:\n- name: a\n', '  arguments: # none'],
+    ['exchanges:\n- name: a\n', '  arguments: null'],
+    ['bindings:\n- source: a\n  destination: b\n', '  routing_key:\n  # none\n  arguments:'],
+    ['bindings:\n- source: a\n  destination: b\n', '  routing_key:\n# the end'],
+  ])('is absent in %j: %j', async (item, fields) => {
+    expect(await load(item + fields)).toEqual(await load(item))
+  })
+
+  it.each([
+    ['exchanges:', 'exchanges has no value.'],
+    ['rmqctl:\n  owns:', 'owns has no value.'],
+    ['queues: [{name: a, type: }]', 'type has no value.'],
+    ['policies: [{name: a, pattern: a, definition: }]', 'definition has no value.'],
+    ['policies: [{name: a, pattern: a, definition: {}, apply-to: }]', 'apply-to has no value.'],
+    ['policies: [{name: a, pattern: a, definition: {}, priority: 1.0}]', 'priority must be an integer.'],
+    ['bindings:\n- source: a\n  destination: b\n  routing_key: #', 'put it in quotes'],
+    ['bindings:\n- routing_key: #.error\n  source: a\n  destination: b', 'put it in quotes'],
+  ])('is refused in %j', async (text, message) => {
+    expect(await validate(header + text)).toMatchObject(refusal(message))
   })
 })
 

@@ -35,7 +35,7 @@ const samples: Record<string, Json[]> = {
 
 /** Lists a variation for every field that a schema accepts, including an unknown one wherever it allows that. */
 function listVariations(node: Schema, fixedFields: JsonObject = {}): Variation[] {
-  if (node.$ref) return listVariations(schema.definitions[node.$ref.split('/').at(-1) as 'map'])
+  if (node.$ref) return listVariations(schema.definitions[node.$ref.split('/').at(-1) as 'limits'])
   const [type = 'string'] = [node.type].flat()
   if (type === 'array')
     return listVariations(node.items ?? {}).map(({path, values}) => ({path, values: values.map((value) => [value])}))
