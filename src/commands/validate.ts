@@ -1,6 +1,8 @@
+import * as Flags from '@oclif/core/flags'
 import {BaseCommand} from '../cli/base/base.js'
 import {accessFlags, definitionFileArgs, overrideFlag, toAccessOptions} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
+import {ProblemList} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
 import {loadDesiredState} from '../operations/definitions/load/reader.js'
 import {describeMissingDependencies} from '../operations/definitions/plan/dependencies.js'
@@ -9,13 +11,18 @@ export default class Validate extends BaseCommand<typeof Validate> {
   static override isExtension = true
   static override summary = 'Validate definitions files offline'
   static override description =
-    'Validate definitions files without contacting a broker or resolving secrets. References to missing objects are reported, but are not errors'
-  static override usage = 'validate <file> [<file> ...] [--override <file>]'
+    'Validate definitions files without contacting a broker or resolving secrets. Likely typos and references to missing objects are notes, which are errors only with --strict'
+  static override usage = 'validate <file> [<file> ...] [--override <file>] [--strict]'
   static override examples = ['<%= config.bin %> <%= command.id %> orders.yaml']
   static override ignoresDryRun = true
   static override section = 'Definitions'
   static override args = definitionFileArgs
-  static override flags = {...vhost, ...overrideFlag, ...accessFlags}
+  static override flags = {
+    ...vhost,
+    ...overrideFlag,
+    ...accessFlags,
+    strict: Flags.boolean({summary: 'Treat notes as errors'}),
+  }
   static override effect = 'read' as const
   static override access = 'no broker'
 
@@ -28,8 +35,10 @@ export default class Validate extends BaseCommand<typeof Validate> {
       isValidationOnly: true,
       access: toAccessOptions(this.flags, this.context),
     })
-    const {present, absent, notes} = desired
-    for (const each of [...notes, ...(await describeMissingDependencies(desired))]) this.io.warn(`Note: ${each}.`)
+    const {present, absent} = desired
+    const notes = [...desired.notes, ...(await describeMissingDependencies(desired))].map((note) => `${note}.`)
+    if (this.flags.strict && notes.length > 0) throw new ProblemList(notes)
+    for (const note of notes) this.io.warn(`Note: ${note}`)
     await this.printer.printValue(`The files are valid: ${pluralize(present.size + absent.size, 'object')}.`)
   }
 }

@@ -49,6 +49,20 @@ describe('validate', () => {
     })
   })
 
+  it.each([
+    ['queues: [{name: a, arguments: {x-max-lenght: 5}}]', 'x-max-lenght looks like x-max-length.'],
+    ['queues: [{name: a}]\nbindings: [{source: amq.topic, destination: b}]', '"b", which is not in the files.'],
+  ])('fails with --strict on a note: %j', async (text, note) => {
+    const [file, stderr] = [write('note.yaml', text), expect.stringContaining(note)]
+    expect(await run('validate', file)).toMatchObject({exitCode: 0, stderr})
+    expect(await run('validate', '--strict', file)).toEqual({exitCode: 65, stdout: '', stderr})
+  })
+
+  it('passes with --strict if there is no note', async () => {
+    const file = write('strict.yaml', 'queues: [{name: a, arguments: {x-max-length: 5}}]')
+    expect(await run('validate', '--strict', file)).toMatchObject({exitCode: 0, stderr: ''})
+  })
+
   it('replaces no references in an export, where a queue may have such a name', async () => {
     const file = write('export.json', '{"rabbitmq_version": "4.3.0", "queues": [{"name": "${env:X}", "vhost": "/"}]}')
     expect(await run('validate', file)).toMatchObject({exitCode: 0, stderr: ''})
