@@ -11,10 +11,10 @@ import {ToolError} from '../lib/errors.js'
 import type {Io} from './io.js'
 
 /**
- * The size limits of input, in megabytes. `settings` is for configuration and credentials, `document` for JSON and batches,
- * and `message` for a payload or a line of a backup. The YAML parser needs about 70 times the size of its input in memory.
+ * The size limits of input, in megabytes. `settings` is for configuration and credentials, `document` for JSON, and
+ * `message` for a payload or a line of a backup. A batch or YAML takes about 100 times its size in memory.
  */
-export const inputLimits = {settings: 10, yaml: 30, document: 100, message: 200}
+export const inputLimits = {settings: 10, batch: 10, yaml: 30, document: 100, message: 200}
 
 /** Input that cannot be used (exit code 65). The message does not quote the input, which may contain secrets. */
 class UnreadableInput extends ToolError {
@@ -108,8 +108,8 @@ async function collect(input: Chunks, megabytes: number, source: string): Promis
 }
 
 /** Reads a document from standard input and decodes it with `decodeText`. @throws UnreadableInput */
-export const readStdinText = async (io: Io): Promise<string> =>
-  decodeText(await collect(io.stdin, inputLimits.document, 'standard input'), 'standard input')
+export const readStdinText = async (io: Io, megabytes = inputLimits.document): Promise<string> =>
+  decodeText(await collect(io.stdin, megabytes, 'standard input'), 'standard input')
 
 /** Opens a file, or standard input for `-`, for `readPayloadLines` or `readTextLines`. @throws a file system error */
 export const openInput = async (io: Io, path: string): Promise<Readable> =>

@@ -23,6 +23,12 @@ const grant = (user: string, status = 204, vhost = '%2F') =>
     .put(`/api/permissions/${vhost}/${user}`, {configure: '^a', write: '.*', read: ''})
     .reply(status, status === 204 ? undefined : {error: 'bad_request', reason: 'not so'})
 const grantLine = (user: string) => `set_permissions ${user} '^a' '.*' ''`
+
+it('batch refuses more than 10 MB from standard input', async () => {
+  const runWith = (bytes: number) => withStreams({stdin: ''.padEnd(bytes, `${'#'.repeat(99)}\n`)}).run('batch', '-')
+  expect(await runWith(10e6)).toMatchObject({exitCode: 0})
+  expect(await runWith(10e6 + 1)).toMatchObject({exitCode: 65, stderr: expect.stringContaining('limit of 10 MB')})
+})
 const banner = (user: string, vhost = '/') => `Setting permissions for user "${user}" in vhost "${vhost}" ...\n`
 
 describe('batch', () => {

@@ -231,7 +231,7 @@ describe('input beyond its limit', () => {
   it.each<[string, number, number]>([
     ['validate FILE', 100, 65],
     ['import_definitions FILE', 100, 65],
-    ['batch FILE', 100, 65],
+    ['batch FILE', 10, 65],
     ['set_policy p ^ @FILE', 100, 65],
     ['whoami --config FILE', 10, 78],
     ['whoami --username a --password-file FILE', 10, 78],

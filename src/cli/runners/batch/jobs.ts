@@ -124,9 +124,9 @@ function withQuiet(invocation: CommandInvocation, batch: BatchContext): CommandI
 
 /** Reads the text of a batch from a file, or from stdin for `-`. @throws ToolError (65) */
 export async function readBatch(io: Io, file: string): Promise<string> {
-  if (file === '-') return readStdinText(io)
+  if (file === '-') return readStdinText(io, inputLimits.batch)
   try {
-    return readTextFileSync(file, inputLimits.document)
+    return readTextFileSync(file, inputLimits.batch)
   } catch (error) {
     throw new ToolError(`The file ${file} cannot be read (${(error as NodeJS.ErrnoException).code}).`, 'dataError')
   }

@@ -1,3 +1,4 @@
+import {getHeapStatistics} from 'node:v8'
 // js-yaml is several times as fast, but rejects a closing bracket at the indentation of its key, and accepts some invalid lines.
 import * as yaml from 'yaml'
 import {type Json, parseNumber} from '../../../lib/json.js'
@@ -21,6 +22,7 @@ const maxAliasExpansion = 2_000_000
  * @throws the result of `createError`. Its message quotes nothing from the text, which may contain secrets.
  */
 export function parseYaml(text: string, createError: ErrorFactory): YamlDocument[] {
+  assertFitsHeap(text, createError)
   const lineCounter = new yaml.LineCounter()
   const documents = yaml.parseAllDocuments(text, {
     version: '1.2',
@@ -52,6 +54,25 @@ export function parseYaml(text: string, createError: ErrorFactory): YamlDocument
     }
     return {value: toPlainValue(document, fail), lineOf}
   })
+}
+
+/** The part of the heap that V8 keeps for new objects, at most. */
+const youngGenerationBytes = 100e6
+
+/** V8 aborts the process when its heap is full. The sizes are peaks of the parser, measured with Node.js 26. */
+function assertFitsHeap(text: string, createError: ErrorFactory): void {
+  const {total_available_size: freeBytes} = getHeapStatistics()
+  const usableBytes = Math.max(freeBytes - youngGenerationBytes, freeBytes / 4)
+  if (text.length * 1000 < usableBytes) return
+  let bytes = 0
+  for (const token of new yaml.Lexer().lex(text))
+    bytes +=
+      (yaml.CST.tokenType(token)?.endsWith('scalar') ? 900 : 60) + token.length * (token.startsWith('"') ? 32 : 2)
+  if (bytes < usableBytes) return
+  const option = `--max-old-space-size=${Math.ceil((bytes + process.memoryUsage().heapUsed + youngGenerationBytes) / 1e6)}`
+  throw createError(
+    `the YAML does not fit into the heap of Node.js: convert it to JSON, or set NODE_OPTIONS=${option}.`,
+  )
 }
 
 const floatTag = {

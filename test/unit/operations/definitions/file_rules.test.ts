@@ -204,6 +204,13 @@ describe('YAML', () => {
     expect(await validate(lines.join(newline))).toMatchObject(valid(2))
   })
 
+  it('is refused if it does not fit into the heap', async () => {
+    const env = {NODE_OPTIONS: '--max-old-space-size=64'}
+    const validateList = (count: number) => runProcess(['validate', write(`x-list: [${'1,'.repeat(count)}]`)], {env})
+    expect(await validateList(150_000)).toMatchObject(refusal('convert it to JSON, or set NODE_OPTIONS='))
+    expect(await validateList(30_000)).toMatchObject(valid(0))
+  })
+
   it('is refused beyond 30 MB, unlike JSON', async () => {
     const padding = 'a'.repeat(30e6)
     expect(await validate(`description: ${padding}`)).toMatchObject(refusal('larger than the limit of 30 MB'))
