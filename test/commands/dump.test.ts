@@ -42,6 +42,21 @@ describe('dump', () => {
     expect(await run('diff', '--exit-code', toFile({exchanges}))).toMatchObject({exitCode: 0})
   })
 
+  it('writes the priority 1.0 and the metadata of a virtual host in the types that a file must have', async () => {
+    const directory = new FakeDirectory()
+    directory.vhosts[0] = {name: '/', description: 5, metadata: {description: 5, protected_from_deletion: 'false'}}
+    directory.policies.set('p', {
+      vhost: '/',
+      name: 'p',
+      pattern: 'a',
+      definition: {expires: 1},
+      priority: JSON.rawJSON('1.0'),
+    })
+    const {stdout} = await run('dump')
+    expect(stdout).toContain('priority: 1,')
+    expect(parse(stdout).vhosts).toEqual([{name: '/', description: '5', tags: []}])
+  })
+
   it('passes diff with the empty name of an imported policy, which another file may not have', async () => {
     broker.policies.set('', {vhost: '/', name: '', pattern: 'a', definition: {'max-length': 1}, priority: 0})
     const dumped = JSON.parse((await run('dump', '-p', '/', '--json')).stdout)

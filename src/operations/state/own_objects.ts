@@ -19,11 +19,11 @@ export const isInternalItem = (item: JsonObject): boolean =>
  * Whether rmqctl has created an item. A backup must keep a person's `rmqctl-migrate-admin`, so a reserved prefix is not
  * enough. Only the marker and the runtime parameters of a migration have names without a generated part.
  */
-export function isOwnItem(item: JsonObject): boolean {
-  const isReserved = (name: string) => isRmqctlObject(name) || name.startsWith(temporaryPolicyPrefix)
-  const isGenerated = (name: string) => /-[0-9a-f]{8}/.test(name) || name === markerName || 'component' in item
-  return isTemporaryGrant(item) || listNames(item).some((name) => isReserved(name) && isGenerated(name))
-}
+export const isOwnItem = (item: JsonObject): boolean =>
+  isTemporaryGrant(item) ||
+  listNames(item)
+    .filter((name) => isRmqctlObject(name) || name.startsWith(temporaryPolicyPrefix))
+    .some((name) => /-[0-9a-f]{8}/.test(name) || name === markerName || 'component' in item)
 
 /** Lists the fields in which a binding or a topic permission has the temporary object of a replacement, not its own. */
 function listDivertedFields(item: JsonObject): string[] {

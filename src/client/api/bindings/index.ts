@@ -101,7 +101,7 @@ export async function listAttached(
 
 /** Lists the bindings between two objects: `GET /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`. */
 export const listBetween = (client: HttpClient, binding: SourceAndDestination) =>
-  client.list<Binding>(toBindingPath(binding), {}, {routing_key: 'string', properties_key: 'string'})
+  client.list<Binding>(toBindingPath(binding), {}, {properties_key: 'string'})
 
 /**
  * Checks both ends of a binding: `GET /api/exchanges/{vhost}/{name}` and `GET /api/queues/{vhost}/{name}`.

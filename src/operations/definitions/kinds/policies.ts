@@ -1,5 +1,6 @@
 import * as policies from '../../../client/api/policies/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {Float} from '../../../lib/float.js'
 import type {JsonObject} from '../../../lib/json.js'
 import type {Policy} from '../../../model/policy.js'
 import {temporaryPolicyPrefix} from '../../temporary.js'
@@ -9,8 +10,11 @@ import {parameterSchema} from './parameters.js'
 import {describeRejectedPolicy} from './policy_rules.js'
 import {toMap} from './values.js'
 
-const normalize = ({vhost, name, pattern, 'apply-to': applyTo = 'all', definition, priority = 0}: JsonObject) =>
-  ({vhost, name, pattern, 'apply-to': applyTo, definition: toMap(definition), priority}) as JsonObject
+function normalize({vhost, name, pattern, 'apply-to': applyTo = 'all', definition, priority = 0}: JsonObject) {
+  // The broker keeps a priority of `1.0`, which a file may not have.
+  const number = priority instanceof Float ? priority.value : priority
+  return {vhost, name, pattern, 'apply-to': applyTo, definition: toMap(definition), priority: number} as JsonObject
+}
 
 function createPolicyOperations(kind: policies.PolicyKind) {
   const set = (client: HttpClient, {vhost, name, ...policy}: JsonObject) =>

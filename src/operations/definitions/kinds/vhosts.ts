@@ -77,12 +77,11 @@ export const vhost: Kind = {
   remove: (client, {name}) => vhosts.remove(client, String(name)),
 }
 
-const toLiveItem = (liveVhost: vhosts.Vhost): JsonObject => ({
-  description: '',
-  tags: [],
-  protected_from_deletion: false,
-  ...vhost.normalize(liveVhost),
-})
+/** An import stores any value as a description or as the protection. */
+function toLiveItem(liveVhost: vhosts.Vhost): JsonObject {
+  const {description = '', protected_from_deletion: isProtected, ...fields} = vhost.normalize(liveVhost)
+  return {description: String(description), tags: [], protected_from_deletion: isProtected === true, ...fields}
+}
 
 /** Fetches the named virtual hosts, normalised for comparison with a file. Names that do not exist are omitted. */
 export const fetchVhostItems = async (client: HttpClient, names: readonly string[]): Promise<JsonObject[]> =>
