@@ -11,7 +11,7 @@ export default class ResolveHostname extends BaseCommand<typeof ResolveHostname>
   static override examples = ['<%= config.bin %> <%= command.id %> mq1.example.com --offline']
   static override section = 'Configuration and Environment'
   static override guides = ['networking']
-  static override limitation = 'this machine resolves the name, not the node'
+  static override limitation = 'without --via, this machine resolves the name, and -n needs --offline'
   static override access = 'no broker'
   static override args = {hostname: Args.string({required: true, description: 'Host name to resolve'})}
   static override flags = {
@@ -31,10 +31,13 @@ export default class ResolveHostname extends BaseCommand<typeof ResolveHostname>
       throw UsageError.badArgument(`unsupported IP address family ${family}. Valid values are: ipv4, ipv6`)
   }
 
-  /** Resolves the host name on the node if --via is usable and --offline is not set, and otherwise on this machine. */
+  /** Without --offline, --via resolves the name. This machine stands in only if no node is named. */
   override async run() {
-    const reason = 'the management API cannot resolve a host name on a node'
-    const call = !this.flags.offline && (await this.via.plan(reason).catch(() => undefined))
+    if (this.flags.offline) return super.run()
+    const reason = 'the management API cannot resolve a host name on a node (--offline resolves it on this machine)'
+    const call = await this.via.plan(reason).catch((error) => {
+      if (this.flags.node !== undefined) throw error
+    })
     await (call ? this.via.run(call) : super.run())
   }
 

@@ -27,6 +27,16 @@ describe('resolve_hostname', () => {
     })
   })
 
+  it('does not answer for the node of -n', async () => {
+    const outcome = await run(...argv, '127.0.0.1', '-n', 'nosuch@one', '--formatter', 'json')
+    expect(outcome).toMatchObject({exitCode: 69, stdout: '', stderr: expect.stringMatching(/--offline.*--via/)})
+  })
+
+  it('reports a --via that cannot reach the node of -n', async () => {
+    const outcome = await run(...argv, '127.0.0.1', '-n', 'mq@one', '--via', 'true', '--formatter', 'yaml')
+    expect(outcome).toMatchObject({exitCode: 64, stdout: ''})
+  })
+
   for (const name of ['nosuchhost.invalid', '', 'a b']) {
     it(`exits with 65 for ${JSON.stringify(name)}`, async () => {
       const stderr = `Error:\n${failure}\n`
