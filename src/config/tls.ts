@@ -25,7 +25,7 @@ export async function loadTls(files: TlsFiles, context: Context): Promise<TlsOpt
     tls.ca = readSettingFile(cacert)
     parseCertificates(cacert, tls.ca)
   } else if (!insecure) {
-    tls.getSystemCa = () => readSystemCa(context.env)
+    tls.getSystemCa = readSystemCa
   }
   if (cert && key) {
     tls.cert = readSettingFile(cert)

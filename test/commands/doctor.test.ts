@@ -1,7 +1,7 @@
 import {rmSync} from 'node:fs'
 import type {IncomingMessage, ServerResponse} from 'node:http'
 
-import {afterAll, afterEach, describe, expect, inject, it} from 'vitest'
+import {afterAll, afterEach, describe, expect, it} from 'vitest'
 
 import {CertificateAuthority, readPair} from '../helpers/certificates.js'
 import {startForwardProxy} from '../helpers/forward_proxy.js'
@@ -18,7 +18,7 @@ type Row = Record<'endpoint' | 'check' | 'status' | 'detail' | 'advice', string>
 /** Runs the program in a separate process, with a password that must not appear. */
 async function doctor(...argv: string[]) {
   const args = ['doctor', '--username', 'alice', '--password', 's3cret', '--formatter', 'json', ...argv]
-  const env = {XDG_CONFIG_HOME: '/nonexistent', HOME: '/nonexistent', ...inject('singleCaEnv')}
+  const env = {XDG_CONFIG_HOME: '/nonexistent', HOME: '/nonexistent'}
   const {exitCode, stdout, stderr} = await runInSharedProcess({program: 'rmqctl', args, env})
   expect(stdout + stderr).not.toContain('s3cret')
   const rows: Row[] = stdout === '' ? [] : JSON.parse(stdout).checks

@@ -12,7 +12,7 @@ declare module 'vitest' {
     isolatedEnv: Record<'PATH' | 'HOME' | 'XDG_CONFIG_HOME', string>
     /** Removed when the run ends. In concurrent tests, the global `onTestFinished` may belong to another test. */
     scratchDirectory: string
-    /** Replaces the system's CAs with a single one. Loading all of them takes longer than most tests. */
+    /** Replaces the system's CAs with a single one, in a new process. Loading all of them takes longer than most tests. */
     singleCaEnv: Record<'SSL_CERT_FILE' | 'SSL_CERT_DIR', string>
   }
 }
@@ -35,8 +35,9 @@ export default function setup(project: TestProject) {
   }
   project.provide('isolatedEnv', env)
   project.provide('scratchDirectory', directory)
-  const caFile = join(directory, 'ca.pem')
+  const [caFile, caDirectory] = [join(directory, 'ca.pem'), join(directory, 'ca')]
+  mkdirSync(caDirectory)
   writeFileSync(caFile, String(rootCertificates[0]))
-  project.provide('singleCaEnv', {SSL_CERT_FILE: caFile, SSL_CERT_DIR: '/nonexistent'})
+  project.provide('singleCaEnv', {SSL_CERT_FILE: caFile, SSL_CERT_DIR: caDirectory})
   return () => rmSync(directory, {recursive: true})
 }

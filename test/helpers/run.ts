@@ -30,7 +30,6 @@ const defaultEnv = {
   HOME: '/nonexistent',
   XDG_CONFIG_HOME: '/nonexistent',
   RMQCTL_RETRIES: '0',
-  ...inject('singleCaEnv'),
   ...traceEnv,
 }
 

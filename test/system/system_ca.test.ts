@@ -65,10 +65,15 @@ describe('a private CA', () => {
 
   it.each([
     ['SSL_CERT_FILE', ca.cert],
-    ['SSL_CERT_DIR', `/nonexistent:${hashedDirectory}`],
+    ['SSL_CERT_DIR', hashedDirectory],
     ['NODE_EXTRA_CA_CERTS', ca.cert],
   ])('is trusted through %s', async (name, value) => {
     expect(await run(rmqctl('list_users'), {[name]: value})).toMatchObject(trusted)
+  })
+
+  it('is not trusted if SSL_CERT_FILE and SSL_CERT_DIR name missing paths', async () => {
+    const variables = ['env', 'SSL_CERT_FILE=/nonexistent', 'SSL_CERT_DIR=/nonexistent']
+    expect(await runWithStore([...variables, ...rmqctl('list_users')])).toMatchObject(untrusted)
   })
 
   it('is not trusted if --cacert names another', async () => {

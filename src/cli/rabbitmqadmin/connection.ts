@@ -95,9 +95,6 @@ const inheritedVariables = [
   'RMQCTL_WAIT_FOR_STATISTICS',
   'RMQCTL_ALLOW_LOCKOUT',
   'RMQCTL_TEMPORARY_USERS',
-  'SSL_CERT_FILE',
-  'SSL_CERT_DIR',
-  'NODE_EXTRA_CA_CERTS',
 ]
 
 /** Ignores rmqctl's profiles, its other variables and the proxy variables, as the original rabbitmqadmin v1 does. */

@@ -175,7 +175,7 @@ export class Issuer {
     const route = await resolveProxy(url, this.#layers, env)
     // The issuer is often public, although the broker has a private CA.
     const {ca} = await loadTls({cacert: findSetting(this.#layers, 'cacert'), insecure: false}, this.#context)
-    const tls = {rejectUnauthorized: true, getSystemCa: () => [...readSystemCa(env), ...(ca ? [ca] : [])]}
+    const tls = {rejectUnauthorized: true, getSystemCa: () => [...readSystemCa(), ...(ca ? [ca] : [])]}
     const timeoutMs = this.#timeout * 1000
     const limits = {
       ...defaultLimits,

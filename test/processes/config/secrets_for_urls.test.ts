@@ -3,7 +3,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import type {TLSSocket} from 'node:tls'
 
-import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 
 import {CertificateAuthority, readPair} from '../../helpers/certificates.js'
 import {runInSharedProcess} from '../../helpers/persistent_process.js'
@@ -75,8 +75,8 @@ type LayerSettings = Record<string, string>
 
 /** Runs a command with these settings in the layers. */
 async function list(all: Partial<Record<LayerName, LayerSettings>>) {
-  const args = ['-q', 'list_vhosts']
-  const env: Record<string, string> = {HOME: home, RMQCTL_CONFIG: join(home, 'config.toml'), SSL_CERT_FILE: ca.cert}
+  const args = ['-q', 'list_vhosts', '--cacert', ca.cert]
+  const env: Record<string, string> = {HOME: home, RMQCTL_CONFIG: join(home, 'config.toml')}
   let toml = ''
   for (const [layer, settings] of Object.entries(all) as Array<[LayerName, LayerSettings]>) {
     const name = layer === 'default' ? layer : `p${ranks[layer]}`
@@ -91,7 +91,7 @@ async function list(all: Partial<Record<LayerName, LayerSettings>>) {
     }
   }
   writeFileSync(join(home, 'config.toml'), toml, {mode: 0o600})
-  const outcome = await runInSharedProcess({program: 'rmqctl', args, env: {...inject('singleCaEnv'), ...env}})
+  const outcome = await runInSharedProcess({program: 'rmqctl', args, env})
   expect(outcome).toMatchObject({exitCode: 0, stderr: ''})
   return {here: [...new Set(hosts.here.received)], there: [...new Set(hosts.there.received)], hasRun: existsSync(ran)}
 }

@@ -1,5 +1,4 @@
-import {readFileSync, rmSync, writeFileSync} from 'node:fs'
-import {join} from 'node:path'
+import {readFileSync, rmSync} from 'node:fs'
 import tls from 'node:tls'
 
 import {afterAll, describe, expect, it, onTestFinished} from 'vitest'
@@ -24,34 +23,48 @@ function stubProperty(object: object, name: string, value?: unknown) {
   })
 }
 
-it('does not trust a file in SSL_CERT_DIR that is not indexed', () => {
-  expect(readSystemCa({SSL_CERT_DIR: ca.directory})).not.toContain(pem)
+/** Calls `readSystemCa` as on a machine with this platform, store and environment. */
+function readOn(platform: string, system: string[], env: NodeJS.ProcessEnv): string[] {
+  const stores: Record<string, string[]> = {system, extra: ['extra'], bundled: ['bundled']}
+  stubProperty(process, 'platform', platform)
+  stubProperty(process, 'env', env)
+  stubProperty(tls, 'getCACertificates', (type: string) => stores[type])
+  return readSystemCa()
+}
+
+it.each([
+  ['linux', ['own', 'own'], {}, ['own', 'extra']],
+  ['linux', [], {}, ['bundled', 'extra']],
+  ['linux', [], {SSL_CERT_FILE: '', SSL_CERT_DIR: ''}, ['bundled', 'extra']],
+  ['linux', [], {SSL_CERT_FILE: '/nonexistent'}, ['extra']],
+  ['linux', [], {SSL_CERT_DIR: '/nonexistent'}, ['extra']],
+  ['darwin', ['own'], {}, ['own', 'bundled', 'extra']],
+  ['win32', ['own'], {}, ['own', 'bundled', 'extra']],
+])('on %s, with the store %j and %j, trusts %j', (platform, store, env, trusted) => {
+  expect(readOn(platform, store, env)).toEqual(trusted)
 })
 
-it('does not add the built-in CAs to those of Linux', () => {
-  stubProperty(process, 'platform', 'linux')
-  expect(readSystemCa({SSL_CERT_FILE: ca.cert, SSL_CERT_DIR: ca.directory})).toEqual([pem])
-})
+describe('a broker with a private CA', () => {
+  async function listQueues(env: NodeJS.ProcessEnv) {
+    const servers = new Servers()
+    onTestFinished(() => servers.close())
+    const options = {...readPair(ca.sign('server', 'IP:127.0.0.1')), ca: pem, requestCert: true}
+    const port = await servers.https(options, (_request, response) =>
+      response.writeHead(200, brokerHeaders).end('[{"name":"orders","messages":1}]'),
+    )
+    const {cert, key} = ca.sign('client', 'DNS:client')
+    return runProcess(['list_queues', '--url', `https://127.0.0.1:${port}`, '--cert', cert, '--key', key], {env})
+  }
+  const missingPaths = {SSL_CERT_FILE: '/nonexistent', SSL_CERT_DIR: '/nonexistent'}
 
-it('skips a malformed certificate, and still sends the client certificate', async () => {
-  const servers = new Servers()
-  onTestFinished(() => servers.close())
-  const options = {...readPair(ca.sign('server', 'IP:127.0.0.1')), ca: pem, requestCert: true}
-  const port = await servers.https(options, (_request, response) =>
-    response.writeHead(200, brokerHeaders).end('[{"name":"orders","messages":1}]'),
+  it.runIf(process.platform === 'linux')(
+    'is trusted through SSL_CERT_FILE, and gets the client certificate',
+    async () => {
+      expect(await listQueues({SSL_CERT_FILE: ca.cert})).toMatchObject({exitCode: 0, stderr: ''})
+    },
   )
-  const bundle = join(ca.directory, 'bundle.pem')
-  writeFileSync(bundle, `-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n${pem}\n`)
-  const {cert, key} = ca.sign('client', 'DNS:client')
-  const args = ['list_queues', '--url', `https://127.0.0.1:${port}`, '--cert', cert, '--key', key]
-  expect(await runProcess(args, {env: {SSL_CERT_FILE: bundle}})).toMatchObject({exitCode: 0, stderr: ''})
-})
 
-describe.each(['win32', 'darwin'])('on %s', (platform) => {
-  it('adds the native store to the built-in CAs', () => {
-    stubProperty(process, 'platform', platform)
-    stubProperty(tls, 'getCACertificates', () => [pem])
-    const certificates = readSystemCa({SSL_CERT_DIR: join(ca.directory, platform)})
-    expect(certificates).toEqual(expect.arrayContaining([pem, ...tls.rootCertificates]))
+  it('is trusted through NODE_EXTRA_CA_CERTS, even without a store', async () => {
+    expect(await listQueues({...missingPaths, NODE_EXTRA_CA_CERTS: ca.cert})).toMatchObject({exitCode: 0})
   })
 })

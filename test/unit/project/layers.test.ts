@@ -130,12 +130,12 @@ describe('src', () => {
   })
 
   it('reads the environment only through the context', () => {
-    // The DNS resolver reads RES_OPTIONS from the real environment, oclif reads SHELL and HOME, and hooks have no context.
+    // Node.js reads RES_OPTIONS and SSL_CERT_* from the real environment, oclif reads SHELL and HOME, and hooks have no context.
     expect(
       findSources(/\bprocess\.env\b|\benv\} = process\b/)
         .filter((file) => !file.startsWith('hooks/'))
         .sort(),
-    ).toEqual(['cli/oclif/config.ts', 'config/connect.ts', 'start.ts'])
+    ).toEqual(['cli/oclif/config.ts', 'config/connect.ts', 'config/system_ca.ts', 'start.ts'])
   })
 
   it('uses the standard streams only through the context, where tests scan them for secrets', () => {

@@ -4,7 +4,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {text} from 'node:stream/consumers'
 
-import {afterAll, afterEach, describe, expect, inject, it} from 'vitest'
+import {afterAll, afterEach, describe, expect, it} from 'vitest'
 import {dumps, pythonStr} from '../../../../src/cli/rabbitmqadmin/python.js'
 import {Float} from '../../../../src/lib/float.js'
 import type {Json} from '../../../../src/lib/json.js'
@@ -28,7 +28,7 @@ async function admin(args: string[], env: Record<string, string> = {}, stdin: st
     program: 'rabbitmqadmin',
     args,
     cwd: directory,
-    env: {XDG_CONFIG_HOME: '/nonexistent', RMQCTL_RETRIES: '0', ...inject('singleCaEnv'), ...traceEnv, ...env},
+    env: {XDG_CONFIG_HOME: '/nonexistent', RMQCTL_RETRIES: '0', ...traceEnv, ...env},
     stdin: Buffer.from(stdin).toString('base64'),
   })
   return scanOutcome(outcome, args, env)
