@@ -1,4 +1,4 @@
-import {describe, expect, it} from 'vitest'
+import {describe, expect, it, onTestFinished, vi} from 'vitest'
 
 import {skipRetryDelays} from '../helpers/clock.js'
 import {management, mockOverview, mockWhoami, notFound, origin} from '../helpers/management.js'
@@ -116,6 +116,24 @@ describe('federation_status', () => {
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
+
+  it('does not wait for a retry beyond --timeout', async () => {
+    skipRetryDelays()
+    mockOverview()
+    get()
+      .times(2)
+      .reply(() => {
+        vi.advanceTimersByTime(450)
+        return [500, '']
+      })
+    const now = vi.spyOn(performance, 'now').mockImplementation(() => Date.now())
+    onTestFinished(() => now.mockRestore())
+    mockLinks([])
+    await run('federation_status', '--timeout', '1')
+    const delays = vi.mocked(setTimeout).mock.calls.map(([, ms]) => ms)
+    expect(delays).toEqual(expect.arrayContaining([250, 100]))
+    expect(delays).not.toContain(500)
+  })
 
   it('retries if the request fails because a link is starting', async () => {
     skipRetryDelays()

@@ -35,7 +35,7 @@ export interface FederationLink {
  */
 export async function list(client: HttpClient, scope: 'all' | 'down', vhost?: string): Promise<FederationLink[]> {
   const requestPath = toListPath('federation-links', vhost) + (scope === 'all' ? '' : '/state/down/')
-  const request = retryOn500(() => client.list<FederationLink>(requestPath, {}, {status: 'string?'}))
+  const request = retryOn500(client, () => client.list<FederationLink>(requestPath, {}, {status: 'string?'}))
   return request.catch(
     translateStatus({404: () => new PluginDisabled('federation links', 'rabbitmq_federation_management')}),
   )
@@ -45,8 +45,13 @@ export async function list(client: HttpClient, scope: 'all' | 'down', vhost?: st
  * Up to 4.0, the API responds with 500 if a link is down while at least two channels, anywhere on the broker, have no
  * statistics yet. That usually lasts less than 5 seconds.
  */
-const retryOn500 = <T>(request: () => Promise<T>): Promise<T> =>
-  pRetry(request, {retries: 5, minTimeout: 250, shouldRetry: ({error}) => HttpError.is(error, 500)})
+const retryOn500 = <T>({remainingMs}: HttpClient, request: () => Promise<T>): Promise<T> =>
+  pRetry(request, {
+    retries: 5,
+    minTimeout: 250,
+    maxRetryTime: remainingMs,
+    shouldRetry: ({error}) => HttpError.is(error, 500),
+  })
 
 /**
  * Restarts a federation link: `DELETE /api/federation-links/vhost/{vhost}/{id}/{node}/restart`.

@@ -12,6 +12,7 @@ import {
   isFromStoppingNode,
   isGatewayError,
   type RequestAttempt,
+  readRetryAfterMs,
   toResponseError,
 } from './response.js'
 import {toUnknownOutcome} from './unknown_outcomes.js'
@@ -44,7 +45,9 @@ interface ClusterState {
 
 /** The timeout of a test request to one endpoint, such as one that identifies its node or confirms a refused login. */
 const probeTimeoutMs = 5000
-const probeBudget: TimeBudget = {endpointMs: probeTimeoutMs, remainingMs: probeTimeoutMs, totalMs: probeTimeoutMs}
+
+/** The wait before the first retry, which doubles for each further one. Jitter adds up to as much again. */
+const minBackoffMs = 50
 
 /** The last failed attempt of a request on each endpoint. */
 type Failures = Map<Endpoint, RequestAttempt>
@@ -150,13 +153,12 @@ export class Failover {
     const tryEndpoints = () =>
       this.#tryEndpoints({...request, retries: this.retries}, failures, startAttempt, credentials)
     let attempt = await tryEndpoints()
-    if (this.retries > 0 && isRetryable(request, attempt, failures)) {
-      const {retryRequest} = await import('./retry.js')
-      attempt = await retryRequest(attempt, tryEndpoints, {
-        retries: this.retries,
-        isRetryable: (lastAttempt) => isRetryable(request, lastAttempt, failures),
-        maxWaitMs: () => (this.#deadlineMs === undefined ? this.#maxRetryWaitMs : this.#deadlineMs - clock.now()),
-      })
+    for (let count = 0; count < this.retries && isRetryable(request, attempt, failures); count++) {
+      const retryAfterMs = readRetryAfterMs(attempt)
+      const maxWaitMs = this.#deadlineMs === undefined ? this.#maxRetryWaitMs : this.#deadlineMs - clock.now()
+      if (retryAfterMs >= maxWaitMs) break
+      await this.backOff(Math.max(retryAfterMs, minBackoffMs * 2 ** count * (1 + Math.random())))
+      attempt = await tryEndpoints()
     }
     // If every endpoint responds with 404, the object probably does not exist.
     if (attempt.response?.status === 404) return attempt.response
@@ -170,7 +172,7 @@ export class Failover {
 
   /** Waits for `ms`, or until the deadline if that is sooner. Throws TimedOut (75) if it has already passed. */
   async backOff(ms: number): Promise<void> {
-    await clock.sleep(Math.min(ms, this.checkDeadline()))
+    await clock.sleep(Math.ceil(Math.min(ms, this.checkDeadline())))
   }
 
   recordSuccess({method, path}: HttpRequest): void {
@@ -201,9 +203,11 @@ export class Failover {
         startAttempt()
         return endpoint.send(request, this.#allocateBudget(endpoint, endpointsLeft), sender)
       }
-      const probe: Send = (sender) => endpoint.send({method: 'GET', path: '/api/whoami'}, probeBudget, sender)
+      const probe: Send = (sender) => endpoint.send({method: 'GET', path: '/api/whoami'}, this.#probeBudget, sender)
       const wasRefused = request.refusingUrls?.has(endpoint.url)
-      const attempt = await (credentials ? send(credentials) : endpoint.target.login.send(send, probe, wasRefused))
+      const attempt = await (credentials
+        ? send(credentials)
+        : endpoint.target.login.send(send, probe, wasRefused, () => this.checkDeadline()))
       const isLast = --endpointsLeft === 0
       // The request would be as slow on another node, unless this one no longer responds to anything.
       const mayBeFrozen = !isLast && request.method === 'GET' && attempt.error instanceof ResponseOverdue
@@ -214,6 +218,11 @@ export class Failover {
       if (!shouldFailOver || isLast) return attempt
     }
     throw new TypeError('No endpoint was left to try.')
+  }
+
+  get #probeBudget(): TimeBudget {
+    const ms = Math.min(probeTimeoutMs, Math.ceil(this.checkDeadline()))
+    return {endpointMs: ms, remainingMs: ms, totalMs: ms}
   }
 
   #orderEndpoints(first: Endpoint): readonly Endpoint[] {

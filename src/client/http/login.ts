@@ -25,6 +25,7 @@ export const toMarginMs = (remainingMs: number) => Math.min(renewalMarginMs, rem
 export const tokenAdvice = 'get a new one, or set token_command or oauth_issuer in a profile'
 
 export type Send = (credentials: Credentials) => Promise<RequestAttempt>
+type Recover = (refusal: HttpResponse) => Promise<void>
 
 /**
  * One set of credentials, shared by all URLs and clients that use it. It renews a token, and stops sending credentials that
@@ -91,22 +92,28 @@ export class Login {
    * renewed, sends it once more. That cannot duplicate a write, because the broker authenticates a request before it
    * acts.
    *
-   * @param probe sends a test request after a refused login, to see whether the credentials work now. It has its own
+   * @param probe sends a test request after a refused login, to see whether the credentials work now. It has a short
    *   timeout, because other requests wait for its result.
    * @param wasRefused whether the broker has already refused the login for this request, which is then not resent again
+   * @param getRemainingMs returns what is left of --timeout, of which the wait before `probe` takes half at most
    * @returns the last attempt, which is a 401 if the login for this request is refused a second time
    * @throws LoginRefused (77) if a refusal of the credentials, for this request or an earlier one, is final (see
    *   `#recover`)
    * @throws ToolError if a refused token cannot be renewed, and LoginRefused once renewals have failed for a minute
    */
-  async send(send: Send, probe: Send, wasRefused = false): Promise<RequestAttempt> {
+  async send(
+    send: Send,
+    probe: Send,
+    wasRefused = false,
+    getRemainingMs = () => Number.POSITIVE_INFINITY,
+  ): Promise<RequestAttempt> {
     if (this.#isAtLimit) {
       let cancelTimer = () => {}
       const overdue = new Promise((resolve) => (cancelTimer = clock.setTimer(() => resolve('overdue'), maxQueueingMs)))
       while (this.#isAtLimit) if ((await Promise.race([overdue, ...this.#inFlight])) === 'overdue') break
       cancelTimer()
     }
-    const attempt = this.#sendWithRecovery(send, probe, wasRefused)
+    const attempt = this.#sendWithRecovery(send, wasRefused, (refusal) => this.#recover(probe, refusal, getRemainingMs))
     const release = () => this.#inFlight.delete(settled)
     const settled: Promise<unknown> = attempt.then(release, release)
     this.#inFlight.add(settled)
@@ -117,7 +124,7 @@ export class Login {
     return this.#inFlight.size >= maxUnconfirmedRequests && clock.now() - this.#acceptedAt > confirmedForMs
   }
 
-  async #sendWithRecovery(send: Send, probe: Send, wasRefused: boolean): Promise<RequestAttempt> {
+  async #sendWithRecovery(send: Send, wasRefused: boolean, recover: Recover): Promise<RequestAttempt> {
     for (let isRepeated = wasRefused; ; isRepeated = true) {
       const recovery = this.#recovery
       await recovery?.catch(() => {})
@@ -130,7 +137,7 @@ export class Login {
       }
       if (isRepeated) return attempt
       // Requests that were in flight together share one recovery.
-      if (this.#recovery === recovery) this.#recovery = this.#recover(probe, response)
+      if (this.#recovery === recovery) this.#recovery = recover(response)
       await this.#recovery
     }
   }
@@ -139,9 +146,9 @@ export class Login {
    * A refusal is final, unless the token is renewable or the credentials have worked before, and `probe` is not
    * refused.
    */
-  async #recover(probe: Send, refusal: HttpResponse): Promise<void> {
+  async #recover(probe: Send, refusal: HttpResponse, getRemainingMs: () => number): Promise<void> {
     const hasWorked = Number.isFinite(this.#acceptedAt)
-    if (hasWorked) await clock.sleep(confirmationDelayMs)
+    if (hasWorked) await clock.sleep(Math.min(confirmationDelayMs, getRemainingMs() / 2))
     if (this.#isRenewable) await this.#renew().catch((error) => this.#failRenewal(error))
     if (this.#isRenewable || hasWorked) {
       const {response} = await probe(await this.getCredentials())

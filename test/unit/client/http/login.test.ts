@@ -41,6 +41,18 @@ describe('a password', () => {
     },
   )
 
+  it.each([
+    [2, 1000],
+    [60, 3000],
+  ])('that worked is tried again within a timeout of %d seconds', async (timeout, waitMs) => {
+    const {broker, client, get} = await connect()
+    await get()
+    broker.findRefusal = () => 'Not_Authorized'
+    const start = Date.now()
+    await expect(client.withTimeout(timeout).get('/overview')).rejects.toThrow(LoginRefused)
+    expect([Date.now() - start, broker.refusedCount]).toEqual([waitMs, 2])
+  })
+
   it('that never worked is sent once', async () => {
     const {broker, get} = await connect()
     broker.findRefusal = () => 'Not_Authorized'

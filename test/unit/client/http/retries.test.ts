@@ -82,7 +82,8 @@ describe('retries', () => {
   it('retry a write on each endpoint in turn if the connection is refused', async () => {
     const [first, second] = [await findUnusedPort(), await findUnusedPort()]
     const client = open([`http://127.0.0.1:${first}`, `http://127.0.0.1:${second}`], {retries: 5})
-    setTimeout(() => void servers.http((_request, response) => void response.writeHead(201).end(), second), 100)
+    const startSecond = () => servers.http((_request, response) => void response.writeHead(201).end(), second)
+    vi.mocked(clock.sleep).mockImplementationOnce(async () => void (await startSecond()))
     expect(await client.put('/x', {})).toBe(201)
     expect(client.url).toBe(`http://127.0.0.1:${second}`)
   })
@@ -93,14 +94,17 @@ describe('retries', () => {
   ])('wait less than half a second in total, with jitter: %d gives %j ms', async (random, delays) => {
     const url = await flaky(99, replies(502))
     const jitter = vi.spyOn(Math, 'random').mockReturnValue(random)
-    const timers = vi.spyOn(globalThis, 'setTimeout')
-    onTestFinished(() => {
-      for (const spy of [jitter, timers]) spy.mockRestore()
-    })
+    onTestFinished(() => jitter.mockRestore())
     await expectToolError(open(url, {retries: 2}).get('/x'))
-    // undici has timers of its own.
-    expect(timers.mock.calls.map(([, ms]) => ms)).toEqual(expect.arrayContaining(delays))
-    expect(times).toEqual([0, 0, 0])
+    expect(sleeps).toEqual(delays)
+  })
+
+  it('end with the timeout', async () => {
+    const client = open(await flaky(99, replies(502)), {retries: 20, timeout: 14})
+    const start = Date.now()
+    expect(await expectToolError(client.get('/x'))).toMatchObject({exit: 'temporary', limit: 'deadline'})
+    expect(Date.now() - start).toBe(14_000)
+    expect(times.length).toBeGreaterThanOrEqual(8)
   })
 
   it('do not retry a request that timed out', async () => {
