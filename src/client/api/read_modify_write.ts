@@ -25,12 +25,13 @@ const maxWrites = 5
  * Updates part of an object that the API can only replace as a whole: `PUT /api/…`.
  *
  * The API has neither entity tags nor locks, so a run that has read the object before this write can put the old values
- * back. The object is therefore read again once such a write would have arrived, and the update repeated if it was undone.
+ * back. The object is therefore read again once such a write would have arrived. The update is repeated only if the write
+ * that undid it has changed another field too. Otherwise undoing it was the purpose, as when a tag is revoked.
  *
  * @param observer reads the object after the write. If that fails, as after a change of its own password, the write stands.
  * @throws HttpError with status 412 if the object was deleted after the read
  * @throws UnknownOutcome if the response was lost and a new read yields a different body
- * @throws ToolError (75) if the update is undone every time
+ * @throws ToolError (75) if the update is undone on purpose, or every time
  */
 export async function readModifyWrite(
   client: HttpClient,
@@ -40,12 +41,21 @@ export async function readModifyWrite(
 ): Promise<void> {
   for (let count = 0; count < maxWrites; count++) {
     const startedAt = clock.now()
-    const {replaced, durationMs} = await write(client, path, plan)
+    const {body, replaced, durationMs} = await write(client, path, plan)
     if (Object.keys(replaced).length === 0) return
     // A slow network, a busy broker or a busy machine delays the other run too: allow it one read and two writes.
-    await clock.sleep(Math.min(Math.max(settleMs.min, clock.now() - startedAt + durationMs), settleMs.max))
-    const later = await plan(observer).catch(ignoreError(ToolError))
+    const delayMs = Math.min(Math.max(settleMs.min, clock.now() - startedAt + durationMs), settleMs.max)
+    const readAgain = async () => {
+      await clock.sleep(Math.min(delayMs, client.remainingMs / 2))
+      return plan(observer)
+    }
+    const later = await readAgain().catch(ignoreError(ToolError))
     if (!Object.entries(replaced).some(([field, value]) => isSameJson(later?.replaced[field], value))) return
+    if (isSameJson(later?.body, body))
+      throw new ToolError(
+        `another client has undone the change to /api${path}: if you still want it, run the command again.`,
+        'temporary',
+      )
   }
   throw new ToolError(
     `the change to /api${path} was undone ${maxWrites} times: stop the client that keeps writing it.`,
@@ -61,11 +71,14 @@ async function write(client: HttpClient, path: string, plan: PlanUpdate): Promis
   const checkedAt = clock.now()
   const {body, replaced} = await plan(client)
   const readAt = clock.now()
-  const isUnchanged = async () => isSameJson((await plan(client)).body ?? body, body)
   const assertUnchanged = async () => {
-    if (!(await isUnchanged())) throw new OutdatedBody()
+    if (!isSameJson((await plan(client)).body, body)) throw new OutdatedBody()
   }
-  const outcomeIfLost = async () => ((await isUnchanged()) ? 'undone' : 'unknown')
+  const outcomeIfLost = async () => {
+    const {body: needed} = await plan(client)
+    if (!needed) return 'done'
+    return isSameJson(needed, body) ? 'undone' : 'unknown'
+  }
   const guarded = client.withGuard(repeatAfterDelay(client, assertUnchanged, checkedAt))
   const options = {headers: {'if-match': '*'}, outcomeIfLost}
   const isDone = !body || (await guarded.put(path, body, options).catch(ignoreError(OutdatedBody)))

@@ -112,10 +112,17 @@ describe('a write that an outdated one has undone is repeated', () => {
     ['another user', {}],
     ['the caller', asCarol],
   ])('set_user_tags of %s', async (_, options) => {
+    // A new salt changes the hash, and lets the caller log in as before.
+    const proxy = await undoingOnce('/users/carol', {password: 's3cret', password_hash: undefined})
+    expect(await runRmqctl(proxy, ['set_user_tags', 'carol', 'a'], options)).toMatchObject({exitCode: 0})
+    expect(await read('/users/carol')).toMatchObject({tags: ['a']})
+  })
+
+  it('unless that write has changed nothing else', async () => {
     const before = await read('/users/carol')
     const proxy = await undoingOnce('/users/carol', {})
-    expect(await runRmqctl(proxy, ['set_user_tags', 'carol', 'a'], options)).toMatchObject({exitCode: 0})
-    expect(await read('/users/carol')).toEqual({...before, tags: ['a']})
+    expect(await runRmqctl(proxy, ['set_user_tags', 'carol', 'a'])).toMatchObject({exitCode: 75})
+    expect(await read('/users/carol')).toEqual(before)
   })
 
   it('set_vhost_tags', async () => {

@@ -1,3 +1,4 @@
+import {isDeepStrictEqual} from 'node:util'
 import {
   HttpError,
   InvalidName,
@@ -171,22 +172,25 @@ const hasSamePassword = async (client: HttpClient, name: string, password: Passw
  */
 export const setPassword = (client: HttpClient, name: string, password: Password): Promise<void> =>
   update(client, name, async (reader) => {
-    const {tags, hash} = await getTagsAndHash(reader, name)
+    const {tags, hash, algorithm} = await getTagsAndHash(reader, name)
     if (tags === undefined) throw new MissingFromApi(`the management API does not return the tags of user '${name}'`)
     await assertStorableTags(client, 'user', tags)
     // A password gets a new salt, and so always changes the hash. Without the hash, an undone change cannot be seen.
     const isReplaced = hash !== undefined && ('password' in password || password.password_hash !== hash)
-    return {body: {...password, tags}, replaced: isReplaced ? {password_hash: hash} : {}}
+    const isSame =
+      hash === '' ? !isReplaced : isDeepStrictEqual(password, {password_hash: hash, hashing_algorithm: algorithm})
+    return {body: isSame ? undefined : {...password, tags}, replaced: isReplaced ? {password_hash: hash} : {}}
   })
 
 /** The hash is `undefined` if the API withholds it, which does not prevent a change of the password. */
 async function getTagsAndHash(client: HttpClient, name: string) {
   const user = await get(client, name)
-  const hash = withKnownHash(user, minHashBytes)?.password_hash
-  if (hash !== undefined || !user.has_password) return {tags: user.tags, hash}
+  const known = withKnownHash(user, minHashBytes)
+  if (known || !user.has_password)
+    return {tags: user.tags, hash: known?.password_hash, algorithm: known?.hashing_algorithm}
   const exported = await getExported(client, name).catch(ignoreError(ToolError))
   // The tags may have changed during the export, which takes seconds on a large cluster.
-  return {tags: (await get(client, name)).tags, hash: exported?.password_hash}
+  return {tags: (await get(client, name)).tags, hash: exported?.password_hash, algorithm: exported?.hashing_algorithm}
 }
 
 /**
@@ -201,6 +205,7 @@ export async function setTags(client: HttpClient, name: string, tags: string[]):
   await assertStorableTags(client, 'user', tags)
   await update(client, name, async (reader) => {
     const {name: _, tags: currentTags, ...hash} = await getWithHash(reader, name)
+    if (isDeepStrictEqual(parseTags(currentTags), tags)) return {body: undefined, replaced: {}}
     // 3.8 responds with 500 to a list.
     const body = {...hash, tags: typeof currentTags === 'string' ? tags.join(',') : tags}
     return {body, replaced: listReplaced({tags: parseTags(currentTags)}, {tags})}

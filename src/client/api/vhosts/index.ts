@@ -101,9 +101,10 @@ export async function update(client: HttpClient, name: string, change: VhostChan
   await readModifyWrite(client, vhostPath, async () => {
     const current = await getMetadata(client, name)
     const body = {...current, ...change}
-    const replaced = listReplaced({default_queue_type: 'undefined', ...current}, {...change})
     // After any PUT without a type, 3.13.7 reports `undefined`. Sending `classic` would change the arguments of new queues.
-    if (!body.default_queue_type && isDeepStrictEqual(body, current)) return {body: undefined, replaced}
+    const replaced = listReplaced({default_queue_type: 'undefined', ...current}, {...change})
+    // A type that is asked for is sent, because 4.2.5 reports the default of the node as if it were stored.
+    if (!change.default_queue_type && isDeepStrictEqual(body, current)) return {body: undefined, replaced}
     await assertStorableTags(client, 'vhost', body.tags)
     return {body, replaced}
   }).catch(translateStatus({412: () => explainNotFound(client, name)}))

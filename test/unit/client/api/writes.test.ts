@@ -164,7 +164,7 @@ describe('after a lost response,', () => {
     // Without a delay, no guard repeats its check.
     vi.mocked(clock.sleep).mockResolvedValue()
     loseResponse(/^PUT/, () => broker.addUser('web', [], toHashFields('new')))
-    await expectRefusal(users.setTags(client, 'web', []), 'may have taken effect', 1)
+    await expectRefusal(users.setTags(client, 'web', ['a']), 'may have taken effect', 1)
   })
 })
 
@@ -240,7 +240,7 @@ describe('the update of a user', () => {
 
   it('reports a user that was deleted after the read as missing', async () => {
     broker.on(/^PUT/, () => [412])
-    await expect(users.setTags(client, 'web', [])).rejects.toThrow(UserNotFound)
+    await expect(users.setTags(client, 'web', ['a'])).rejects.toThrow(UserNotFound)
   })
 
   it('does not erase tags that the API omits', async () => {
@@ -280,13 +280,35 @@ describe('an update that another client may undo', () => {
     expect(vi.mocked(clock.sleep).mock.calls).toEqual([[430]])
   })
 
-  it.each<Case>([
-    ['the same tags in another form', () => users.setTags(client, 'web', ['b,a', '', 'a'])],
-    ['the same hash', () => users.setPassword(client, 'web', toHashFields('web'))],
-  ])('is not read again for %s', async (_, send) => {
+  it('is not read again for the same tags in another order', async () => {
     broker.addUser('web', ['a', 'b'])
-    await send()
+    await users.setTags(client, 'web', ['b', 'a'])
     expect(listRequests()).toEqual(['GET', 'PUT'])
+  })
+
+  it.each<Case>([
+    ['the same tags', () => users.setTags(client, 'web', ['a', 'b'])],
+    ['the same hash', () => users.setPassword(client, 'web', toHashFields('web'))],
+    ['no password again', () => users.setPassword(client, 'cleared', {password_hash: ''})],
+    ['the same description', () => vhosts.update(client, '/', {description: 'old'})],
+  ])('is not sent for %s', async (_, send) => {
+    broker.addUser('web', ['a', 'b'])
+    broker.addUser('cleared', [], {password_hash: ''})
+    broker.responses.set('/vhosts', {name: '/', metadata: {description: 'old', default_queue_type: 'classic'}})
+    await send()
+    expect(broker.writes).toEqual([])
+  })
+
+  it('is sent for the same hash with another algorithm', async () => {
+    const hashing_algorithm = 'rabbit_password_hashing_md5'
+    await users.setPassword(client, 'web', {...toHashFields('web'), hashing_algorithm})
+    expect(broker.writes).toEqual(['PUT /users/web'])
+  })
+
+  it('waits for half of the timeout at most', async () => {
+    broker.on(/^PUT/, () => void vi.advanceTimersByTime(800))
+    await users.setTags(client.withTimeout(1), 'web', ['a'])
+    expect(vi.mocked(clock.sleep).mock.calls).toEqual([[100]])
   })
 
   it.each<[string, () => Promise<unknown>, () => unknown]>([
@@ -325,8 +347,20 @@ describe('an update that another client may undo', () => {
     expect(broker.writes).toEqual(['PUT /users/web'])
   })
 
+  it('does not grant a tag again that another client has revoked', async () => {
+    whileWaiting(() => broker.addUser('web'))
+    await expect(users.setTags(client, 'web', ['administrator'])).rejects.toMatchObject({exit: 'temporary'})
+    expect([broker.writes, broker.users.get('web')?.tags]).toEqual([['PUT /users/web'], []])
+  })
+
+  it('does not set a password again that another client has reset', async () => {
+    whileWaiting(() => broker.addUser('web'))
+    await expect(users.setPassword(client, 'web', hash)).rejects.toMatchObject({exit: 'temporary'})
+    expect(broker.writes).toEqual(['PUT /users/web'])
+  })
+
   it('fails if it is undone every time', async () => {
-    whileWaiting(() => broker.addUser('web'), Number.POSITIVE_INFINITY)
+    whileWaiting(() => broker.addUser('web', [], toHashFields(`${broker.writes.length}`)), Number.POSITIVE_INFINITY)
     await expect(users.setTags(client, 'web', ['a'])).rejects.toMatchObject({exit: 'temporary'})
     expect(broker.writes).toHaveLength(5)
   })
