@@ -1,4 +1,5 @@
-import {describe, expect, it} from 'vitest'
+import {describe, expect, it, vi} from 'vitest'
+import {useFakeClock} from '../helpers/clock.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {FakeBroker} from '../helpers/fake_broker.js'
 import {FakeDirectory} from '../helpers/fake_directory.js'
@@ -8,6 +9,20 @@ import {run} from '../helpers/run.js'
 describe('publish_message', () => {
   it('exits with 64 without arguments, before any request', async () => {
     expect(await run('publish_message')).toMatchObject({exitCode: 64, stdout: ''})
+  })
+
+  it('ends a restore that the permissions forbid with 77', async () => {
+    useFakeClock()
+    const broker = new FakeDirectory()
+    broker.addQueue('orders')
+    broker.on(/^POST/, () => {
+      vi.advanceTimersByTime(5)
+      const reason = "403 ACCESS_REFUSED - write access to exchange 'amq.default' in vhost '/' refused for user 'guest'"
+      return [400, {error: 'bad_request', reason}]
+    })
+    const message = {exchange: '', routing_key: 'orders', properties: {}, payload: 'a', payload_encoding: 'string'}
+    const file = writeDefinitionsFile(JSON.stringify(message))
+    expect(await run('publish_message', '--from', file, '--timeout', '60')).toMatchObject({exitCode: 77})
   })
 
   it.each(['colour', 'constructor'])('rejects the unknown property %s', async (name) => {

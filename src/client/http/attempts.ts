@@ -2,7 +2,7 @@ import {clock} from '../../lib/clock.js'
 import type {RetryDelays} from './delays.js'
 import type {HttpRequest} from './endpoint.js'
 import type {Guard} from './guards.js'
-import {isFailedLogin, type RequestAttempt} from './response.js'
+import {type HttpResponse, isFailedLogin, type RequestAttempt} from './response.js'
 
 export interface GuardState {
   guard: Guard
@@ -21,8 +21,12 @@ interface AttemptOptions {
 /** The HTTP statuses that prove that the broker has not applied a write. */
 const refusalStatuses = [401, 403, 404, 412, 429]
 
+/** The API reports a missing permission to publish with 400 (4.2.5). */
+const isRefusal = ({status, text}: HttpResponse) =>
+  refusalStatuses.includes(status) || (status === 400 && text.includes('"403 ACCESS_REFUSED'))
+
 const mayHaveTakenEffect = (attempt: RequestAttempt) =>
-  attempt.response ? !refusalStatuses.includes(attempt.response.status) : attempt.wasSent
+  attempt.response ? !isRefusal(attempt.response) : attempt.wasSent
 
 /** Returns a copy of a write that runs its guards before each attempt, and records the time between attempts. */
 export function observeAttempts(original: HttpRequest, {delays, guards = [], inFlight}: AttemptOptions): HttpRequest {
