@@ -1,9 +1,10 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost, withOptionalValue} from '../cli/parser/flags.js'
+import {assertPermitted} from '../client/api/permissions/prediction.js'
 import type {HttpClient} from '../client/http/client.js'
 import {tokenAdvice} from '../client/http/login.js'
-import {type Need, needAll, toNeed} from '../client/http/needs.js'
+import {accessKinds, type Need, needAll, toNeed} from '../client/http/needs.js'
 import {connect} from '../config/connect.js'
 import {clock} from '../lib/clock.js'
 import {ToolError, UsageError} from '../lib/errors.js'
@@ -99,6 +100,11 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     if (exchange === undefined) await assertTraceTargetsExist(this.client, vhost, this.flags)
     const source =
       exchange === undefined ? toFirehoseSource(this.flags) : await resolveExchangeSource(this.client, vhost, exchange)
+    if (this.isDryRun) {
+      const {name} = new TapQueue(this.client, vhost, tapPrefix)
+      const tapNeeds = accessKinds.map((access) => toNeed(access, name))
+      await assertPermitted(this.client, {vhost, needs: [...tapNeeds, toNeed('read', source.exchange)]})
+    }
     const {timeout, ...settingsWithoutTimeout} = this.connection.settings
     const client = connect(this.context, settingsWithoutTimeout)
     const {shutdown} = this.context

@@ -9,6 +9,8 @@ export const accessKinds = ['configure', 'write', 'read'] as const
 export interface Need {
   access: (typeof accessKinds)[number]
   pattern: string
+  /** Set if `pattern` stands for one name. */
+  name?: string
 }
 
 /** What a request needs in one virtual host. Without `needs`, an entry without rights is enough. */
@@ -18,7 +20,7 @@ export interface VhostNeeds {
 }
 
 /** Returns the need for one right on one queue or exchange. */
-export const toNeed = (access: Need['access'], name: string): Need => ({access, pattern: escapePattern(name)})
+export const toNeed = (access: Need['access'], name: string): Need => ({access, pattern: escapePattern(name), name})
 
 /** Returns the needs for all three rights on the names that match a pattern. */
 export const needAll = (pattern: string): Need[] => accessKinds.map((access) => ({access, pattern}))

@@ -60,7 +60,6 @@ export class Sender {
 
   async sendUncached(request: HttpRequest): Promise<HttpResponse> {
     const failover = this.#failover
-    if (request.method !== 'GET') failover.hooks.onWrite?.()
     const {onRawBody} = request
     // A request that the user has written may be meant for a fixed route.
     const send = (credentials?: Credentials) =>
@@ -68,6 +67,7 @@ export class Sender {
     let response: HttpResponse | undefined
     try {
       return await this.#client.withAccess(request, async (credentials = this.#options.credentials) => {
+        if (request.method !== 'GET') failover.hooks.onWrite?.()
         this.#refuseLavinMq()
         response = await sendWithCurrentChecks(failover.delays, failover.current.url, () => send(credentials))
         failover.current.isLavinMq ||= isFromLavinMq(response)

@@ -1,8 +1,10 @@
 import * as bindings from '../../client/api/bindings/index.js'
 import * as exchanges from '../../client/api/exchanges/index.js'
 import * as permissions from '../../client/api/permissions/index.js'
+import {assertPermitted} from '../../client/api/permissions/prediction.js'
 import * as session from '../../client/api/session/index.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {toNeed} from '../../client/http/needs.js'
 import {ignoreError, ignoreStatus, ToolError} from '../../lib/errors.js'
 import {formatList} from '../../lib/text.js'
 import {compileBytePatterns} from '../../model/byte_pattern.js'
@@ -153,9 +155,30 @@ export async function listPermissionWarnings(
   ]
 }
 
-/** Prints the warnings of `listPermissionWarnings` for one queue. */
-export async function warnOfDeniedConsumers(client: HttpClient, queue: ResourceRef): Promise<void> {
+/**
+ * Checks the caller's permissions for `declareLastingExchange`, and prints the warnings of `listPermissionWarnings`.
+ *
+ * @throws MissingPermission (77) as `assertPermitted` does
+ */
+export async function checkDeliveries(
+  client: HttpClient,
+  vhost: string,
+  deliveries: readonly Delivery[],
+): Promise<void> {
+  const needs = deliveries.flatMap(({queue, exchange, exists}) => [
+    ...(exists ? [] : [toNeed('configure', exchange)]),
+    toNeed('read', exchange),
+    toNeed('write', queue),
+  ])
+  const [warnings] = await Promise.all([
+    listPermissionWarnings(client, vhost, deliveries),
+    needs.length > 0 && assertPermitted(client, {vhost, needs}),
+  ])
+  for (const warning of warnings) client.warn(`${warning}.`)
+}
+
+/** Calls `checkDeliveries` for one queue. */
+export async function checkDelivery(client: HttpClient, queue: ResourceRef): Promise<void> {
   const {name: exchange, exists} = await chooseLastingExchange(client, queue)
-  const deliveries = [{queue: queue.name, exchange, exists}]
-  for (const warning of await listPermissionWarnings(client, queue.vhost, deliveries)) client.warn(`${warning}.`)
+  await checkDeliveries(client, queue.vhost, [{queue: queue.name, exchange, exists}])
 }

@@ -2,6 +2,7 @@ import {HttpError, ToolError} from '../../../lib/errors.js'
 import {isObject, tryParse} from '../../../lib/json.js'
 import type {Access, AccessOptions, AccessProvider, HttpClient, SendAs} from '../../http/client.js'
 import type {HttpRequest} from '../../http/endpoint.js'
+import {DryRunEnd} from '../../http/guards.js'
 import {MissingPermission} from '../../http/missing_permission.js'
 import {listNeeds} from '../../http/needs.js'
 import * as session from '../session/index.js'
@@ -83,6 +84,9 @@ export class TemporaryAccess implements AccessProvider {
       for (const vhost of vhosts) this.#accepted.add(vhost)
       return response
     } catch (error) {
+      // The write with which a dry run ends shows whether the real run could begin.
+      for (const needs of error instanceof DryRunEnd ? listNeeds(request) : [])
+        await (await import('./prediction.js')).assertPermitted(client, needs)
       const refused = number < maxAttempts ? listRefused(request, error) : []
       const accesses = await this.#cure(client, refused)
       // The caller's entry may be newer than the refusal.

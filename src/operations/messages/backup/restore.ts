@@ -13,7 +13,7 @@ import {poll} from '../../../lib/poll.js'
 import type {VhostState} from '../../../model/vhost_state.js'
 import {loadVhost} from '../../state/load.js'
 import {isRmqctlObject} from '../../temporary.js'
-import {declareLastingExchange, warnOfDeniedConsumers} from '../lasting_exchange.js'
+import {checkDelivery, declareLastingExchange} from '../lasting_exchange.js'
 import {ArrivalCheck} from './arrival_check.js'
 
 /**
@@ -163,7 +163,7 @@ export class MessageRestorer {
   async #declareLastingExchange(queue: string): Promise<string> {
     const vhost = this.#vhost
     if (!(await queues.exists(this.#client, vhost, queue))) throw queues.notFoundError(vhost, queue)
-    await warnOfDeniedConsumers(this.#client, {vhost, name: queue})
+    await checkDelivery(this.#client, {vhost, name: queue})
     this.#controller.signal.throwIfAborted()
     const exchange = await declareLastingExchange(this.#client, {vhost, name: queue})
     this.#lastingExchanges.add(exchange)

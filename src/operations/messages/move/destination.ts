@@ -8,7 +8,7 @@ import type {VhostState} from '../../../model/vhost_state.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {loadVhost, type Needs} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
-import {warnOfDeniedConsumers} from '../lasting_exchange.js'
+import {checkDelivery} from '../lasting_exchange.js'
 import {checkDeadLetterKeys, type DeadLetterKeys, toKeyCheck} from './dead_letter_keys.js'
 import {dataLossError} from './errors.js'
 import {type ExpiryRules, fetchExpiryRules, isExpiryLoss, listExpiries, mayExpire} from './expiry.js'
@@ -71,7 +71,7 @@ export async function fetchMoveDestination(
   if (risk) await refuse(client, state, risk, {...request, expiries})
   if (isChecked) await assertSurvivesNodeFailure(client, request.source, queueRef)
   const keys = isChecked ? await checkDeadLetterKeys(client, state, name, request) : undefined
-  if (total > 0) await warnOfDeniedConsumers(client, queueRef)
+  if (total > 0) await checkDelivery(client, queueRef)
   return {
     ...queueRef,
     ...((rules || keys) && (await planLaterChecks(client, queueRef, request, {rules, keys}))),

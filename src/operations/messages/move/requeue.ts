@@ -12,7 +12,7 @@ import {unknownVolume, type VhostState} from '../../../model/vhost_state.js'
 import type {Context} from '../../../output/context.js'
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
-import {listPermissionWarnings, planDeliveries} from '../lasting_exchange.js'
+import {checkDeliveries, listPermissionWarnings, planDeliveries} from '../lasting_exchange.js'
 import type {DestinationChecks} from './destination.js'
 import {dataLossError, withRouteCleanup} from './errors.js'
 import {type HeaderFilter, selectMessages, smallestSelection} from './header_filter.js'
@@ -167,7 +167,7 @@ class Requeue {
       refused.rekeyed.push(...rekeyed)
     }
     const approved = open.filter(isOpen)
-    await this.#warnOfDeniedConsumers(approved)
+    await checkDeliveries(this.client, this.options.source.vhost, planDeliveries(this.state.topology, approved))
     return approved
   }
 

@@ -1,6 +1,8 @@
 import * as messages from '../../../client/api/messages/index.js'
+import {assertPermitted} from '../../../client/api/permissions/prediction.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {DryRunEnd} from '../../../client/http/guards.js'
+import {toNeed} from '../../../client/http/needs.js'
 import {HttpError, TooLarge, ToolError} from '../../../lib/errors.js'
 import {pluralize} from '../../../lib/text.js'
 import type {Context} from '../../../output/context.js'
@@ -91,6 +93,8 @@ export class Sampler {
       return await readAlone(this.client, this.context, this.source, read)
     } catch (error) {
       this.#isDryRun = error instanceof DryRunEnd
+      const {vhost, name} = this.source
+      if (this.#isDryRun) await assertPermitted(this.client, {vhost, needs: [toNeed('read', name)]})
       const isRefused = error instanceof ToolError && HttpError.is(error.cause, 400)
       const isUnreadable = error instanceof messages.UnreadableMessages || error instanceof TooLarge
       if (isRefused || isUnreadable || this.#isDryRun) return undefined

@@ -151,7 +151,9 @@ export abstract class SortingRoute extends TemporaryRoute {
       {vhost, access: 'configure', name},
       {vhost, access: 'read', name},
       {vhost, access: 'write', name: source.name},
+      {vhost, access: 'read', name: this.name},
+      {vhost, access: 'write', name: `${toStagingPrefix(this.name)}-0`},
     ] as const
-    await preflight(this.#client, {purpose: `bind '${source.name}' to '${name}'`, permissions})
+    await preflight(this.#client, {purpose: `stage messages, and bind '${source.name}' to '${name}'`, permissions})
   }
 }
