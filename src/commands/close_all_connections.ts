@@ -2,9 +2,11 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
 import {prepareCloseReason} from '../cli/flags/close_reason.js'
+import {assertNoHiddenClient} from '../cli/lists/hidden_clients.js'
 import {vhost} from '../cli/parser/flags.js'
 import * as connections from '../client/api/connections/index.js'
 import * as session from '../client/api/session/index.js'
+import {pluralize} from '../lib/text.js'
 
 export default class CloseAllConnections extends ActionCommand<typeof CloseAllConnections> {
   static override summary = 'Close all connections in a virtual host or to a node'
@@ -16,7 +18,7 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
   static override section = 'Operations'
   static override guides = ['connections']
   static override limitation =
-    'each connection takes a request; users without the administrator or monitoring tag can close only their own'
+    'each connection takes a request; users without the administrator tag can close only their own'
   static override access = "the management tag; the administrator tag to close other users' connections"
   static override verifyWith = 'list_connections'
   static override args = {explanation: Args.string({required: true, description: 'Reason to send to the clients'})}
@@ -54,10 +56,19 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
     const selected = global || limit === 0 ? names : names.slice(0, limit)
     const reason = await prepareCloseReason(this.client, this.args.explanation)
     await connections.closeAll(this.client, selected, reason, this.flags['per-connection-delay'])
-    // A failed request for the note must not fail the command after the connections were closed.
-    const user = await session.whoami(this.client).catch(() => undefined)
-    if (user && !session.canMonitor(user))
-      this.io.warn(`Note: user '${user.name}' can close only its own connections; all others stay open.`)
+    if (global || limit === 0 || selected.length < limit) await this.#reportOtherUsers(selected.length)
     return this.node.wrapResult(`Closed ${selected.length} connections`)
+  }
+
+  /** @throws ToolError (3) if the user cannot list connections that are known to stay open */
+  async #reportOtherUsers(closedCount: number): Promise<void> {
+    // A failed request must not fail the command of an administrator after the connections were closed.
+    const user = await session.whoami(this.client).catch(() => undefined)
+    if (!user || session.canMonitor(user)) return
+    const {global, node, vhost} = this.flags
+    const scope = global ? {vhost: undefined, node} : {vhost}
+    const outcome = `closed ${pluralize(closedCount, 'connection')}, but others stay open`
+    await assertNoHiddenClient(this.client, {kind: 'connection', ...scope}, outcome)
+    this.io.warn(`Note: user '${user.name}' can close only its own connections; all others stay open.`)
   }
 }

@@ -2,6 +2,7 @@ import * as Args from '@oclif/core/args'
 import {RemovalCommand} from '../cli/base/removal.js'
 import type {ErrorTexts} from '../cli/errors/error_texts.js'
 import {prepareCloseReason} from '../cli/flags/close_reason.js'
+import {assertNoHiddenClient} from '../cli/lists/hidden_clients.js'
 import {bulkFlags} from '../cli/parser/flags.js'
 import {decodeConnectionName} from '../cli/views/connection_names.js'
 import {amqpConnectionColumns} from '../cli/views/connections.js'
@@ -68,6 +69,13 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
 
   protected override banner() {
     return `Closing connection ${this.args.name}, reason: ${this.args.explanation}...`
+  }
+
+  protected override async work() {
+    await super.work()
+    if (!this.selection) return
+    const selection = {kind: 'connection', vhost: undefined, conditions: this.selection.conditions} as const
+    await assertNoHiddenClient(this.client, selection, "other users' connections stay open")
   }
 
   protected override async perform() {

@@ -1,4 +1,5 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
+import {assertNoHiddenClient} from '../cli/lists/hidden_clients.js'
 import {encodeConnectionName} from '../cli/views/connection_names.js'
 import * as channels from '../client/api/channels.js'
 import {listWithSharedNames, withClientNames} from '../client/api/connections/index.js'
@@ -78,5 +79,14 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
     )
     const items = await withZeroRates(client, listed, fields, 'consumer_count')
     return hasClientNames ? withClientNames(client, items, connectionOf, vhost) : items
+  }
+
+  protected override assertComplete() {
+    const {vhostFilter: vhost, selection} = this.query
+    return assertNoHiddenClient(
+      this.client,
+      {kind: 'channel', vhost, conditions: selection?.conditions},
+      'the list is incomplete',
+    )
   }
 }

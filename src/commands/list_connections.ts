@@ -1,4 +1,5 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
+import {assertNoHiddenClient} from '../cli/lists/hidden_clients.js'
 import {amqpConnectionColumns} from '../cli/views/connections.js'
 import * as connections from '../client/api/connections/index.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
@@ -25,5 +26,14 @@ export default class ListConnections extends ListCommand<typeof ListConnections,
 
   protected override items(requiredFields: string[]) {
     return connections.list(this.client, requiredFields, this.query.vhostFilter)
+  }
+
+  protected override assertComplete() {
+    const {vhostFilter: vhost, selection} = this.query
+    return assertNoHiddenClient(
+      this.client,
+      {kind: 'connection', vhost, conditions: selection?.conditions},
+      'the list is incomplete',
+    )
   }
 }

@@ -96,8 +96,8 @@ export function countOf(owner: Counted, field: CountField = 'messages'): Count {
 }
 
 /** Returns the number of consumers of a running queue, given how many the API lists for it. */
-export const countConsumers = ({type}: Pick<Queue, 'type'>, listedCount = 0): number =>
-  type === mqttQos0Type ? 1 : listedCount
+export const countConsumers = <T extends Count = number>({type}: Pick<Queue, 'type'>, listedCount?: T): T | number =>
+  type === mqttQos0Type ? 1 : (listedCount ?? 0)
 
 /** Whether a count is known to be at least `limit`. `false` does not mean that it is lower. */
 export const isKnownToReach = (count: Count, limit: number): boolean => count !== 'unknown' && count >= limit

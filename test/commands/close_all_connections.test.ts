@@ -3,7 +3,7 @@ import {testBrokerCommand} from '../helpers/base_commands.js'
 import {useFakeClock} from '../helpers/clock.js'
 import {testCloseReason} from '../helpers/close_reason.js'
 import {FakeDirectory} from '../helpers/fake_directory.js'
-import {management, mockOverview, mockWhoami, notFound, origin} from '../helpers/management.js'
+import {management, mockNoHiddenClients, mockOverview, mockWhoami, notFound, origin} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 function list() {
@@ -31,7 +31,6 @@ const banner = 'Closing all connections in vhost orders, reason: why...\n'
 function expectClosing(...names: string[]) {
   list().reply(200, open)
   for (const name of names) remove(name).reply(204)
-  mockWhoami(['administrator'])
 }
 
 describe('close_all_connections', () => {
@@ -183,6 +182,7 @@ describe('close_all_connections', () => {
     list().reply(200, [open[0]])
     remove('a').reply(204)
     mockWhoami(['management'])
+    mockNoHiddenClients('orders')
     expect(await run('-q', ...argv)).toEqual({
       exitCode: 0,
       stdout: 'Closed 1 connections\n',

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management, mockWhoami} from '../helpers/management.js'
+import {management, mockNoHiddenClients, mockWhoami} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (columns = 'name,node,user,consumer_count,messages_unacknowledged') =>
@@ -105,6 +105,7 @@ describe('list_channels', () => {
   it('reports that a user with limited permissions may not see all', async () => {
     get('name').reply(200, [])
     mockWhoami(['management'])
+    mockNoHiddenClients()
     management().get('/api/overview').query({columns: 'disable_stats'}).reply(200, {disable_stats: false})
     const stderr = "Note: the list is limited to objects visible to user 'guest': check as a monitoring user.\n"
     expect(await run('diagnostics', 'list_channels', 'name')).toEqual({exitCode: 0, stdout: banner, stderr})

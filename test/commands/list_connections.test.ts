@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 import {testList} from '../helpers/base_commands.js'
-import {management, mockConnections, mockOverview, mockWhoami} from '../helpers/management.js'
+import {management, mockConnections, mockNoHiddenClients, mockOverview, mockWhoami} from '../helpers/management.js'
 import {useSettledStatistics} from '../helpers/network.js'
 import {run} from '../helpers/run.js'
 
@@ -167,6 +167,7 @@ describe('list_connections', () => {
   it('reports that a user with limited permissions may not see all', async () => {
     get().reply(200, [])
     mockWhoami(['management'])
+    mockNoHiddenClients()
     management().get('/api/connections/username/guest').query(true).reply(200, [])
     management().get('/api/overview').query({columns: 'disable_stats'}).optionally().reply(200, {})
     const stderr = "Note: the list is limited to objects visible to user 'guest': check as a monitoring user.\n"

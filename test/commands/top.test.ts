@@ -50,6 +50,14 @@ describe('top', () => {
     expect((await run('top', '-p', 'orders')).stdout).toContain(` ${total} ready`)
   })
 
+  it.each([
+    ['without', {}, /\? connections . \? channels/],
+    ['with', {consumers: 0}, /0 connections . 0 channels/],
+  ])('counts the clients only if it sees all: %s the monitoring tag', async (_, consumers, text) => {
+    broker(undefined, {object_totals: {queues: 1, connections: 0, channels: 0, ...consumers}})
+    expect((await run('top', '-p', 'orders')).stdout).toMatch(text)
+  })
+
   it('draws five minutes of the total', async () => {
     const samples = Array.from({length: 61}, (_, index) => ({sample: index < 28 ? 8 : 0}))
     broker(undefined, {queue_totals: {messages_details: {samples}}})

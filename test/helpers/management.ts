@@ -32,6 +32,17 @@ export const mockRefusedChannelLookup = () =>
     .get('/api/channels/none')
     .reply(400, {error: 'bad_request', reason: 'Stats in management UI are disabled on this node'})
 
+/** Mocks the search for the consumers of other users, in a virtual host or in all, on a broker without queues. */
+export function mockNoHiddenClients(vhost?: string): void {
+  for (const resource of ['consumers', 'queues'])
+    management()
+      .get(vhost === undefined ? `/api/${resource}` : `/api/${resource}/${vhost}`)
+      .query(true)
+      .optionally()
+      .times(2)
+      .reply(200, [])
+}
+
 /** Mocks the request for the current user's tags. */
 export const mockWhoami = (tags: readonly string[] | string) =>
   management().get('/api/whoami').reply(200, {name: 'guest', tags})

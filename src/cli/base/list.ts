@@ -169,11 +169,16 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
 
   protected override async work(): Promise<void> {
     await this.#printList()
-    await assertComplete(this.client, this.#omittedVhosts).catch((error) => {
+    await this.assertComplete().catch((error) => {
       // A watch has no exit code to report it with.
       if (this.flags.watch === undefined) throw error
       this.warn(error.message)
     })
+  }
+
+  /** @throws ToolError (3) if the printed list is known to omit objects that the user cannot see */
+  protected assertComplete(): Promise<void> {
+    return assertComplete(this.client, this.#omittedVhosts)
   }
 
   async #printList(): Promise<void> {

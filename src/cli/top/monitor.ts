@@ -32,6 +32,10 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
   const detailed = await Promise.all(otherQueues.map((queue) => addDetails(client, queue)))
   const queues = [...downQueues, ...sortByCurrentCounts(detailed, selection)]
   const hint = total === 0 && filter === '' ? await describeMissingAccess(client, vhost) : undefined
+  // Without the monitoring tag, the broker counts only the user's own clients, and omits the number of consumers.
+  const {queues: queueTotal, consumers} = totals.object_totals ?? {}
+  if (!totals.disable_stats && queueTotal !== undefined && consumers === undefined)
+    totals.object_totals = {queues: queueTotal}
   const tookMs = performance.now() - startMs
   return {
     totals: withRowCounts(totals, queues),

@@ -152,6 +152,9 @@ function drawNodeSummary(nodes: readonly MonitoredNode[], {isAscii}: Viewport): 
 
 const loading: ScreenLine[] = [[' Loading ...']]
 
+const describeNoConnections = ({totals}: TopSnapshot): string =>
+  totals.object_totals?.connections === undefined ? ' No connections of this user.' : ' No connections.'
+
 function drawBody(snapshot: TopSnapshot, viewState: TopViewState, viewport: Viewport): ScreenLine[] {
   const isCurrent = snapshot.vhost === viewState.vhost
   switch (viewState.view) {
@@ -169,7 +172,7 @@ function drawBody(snapshot: TopSnapshot, viewState: TopViewState, viewport: View
       return drawTable(nodeColumns, snapshot.nodes, viewport)
     case 'connections':
       if (!isCurrent || !snapshot.connections) return loading
-      if (snapshot.connections.length === 0) return [[' No connections.']]
+      if (snapshot.connections.length === 0) return [[describeNoConnections(snapshot)]]
       return drawTable(connectionColumns, snapshot.connections, viewport)
     case 'vhosts': {
       const names = listVhostOptions(viewState, snapshot).map((name) => name ?? 'all virtual hosts')

@@ -1,7 +1,9 @@
 import {countBy} from '../../lib/collections.js'
 import type {JsonObject} from '../../lib/json.js'
+import {mapInOrder} from '../../lib/parallel.js'
 import type {Queue} from '../../model/queue.js'
-import {countConsumers, countOf, isAvailable, isKnownToReach} from '../../model/queue_counts.js'
+import {type Count, countConsumers, countOf, isAvailable, isKnownToReach} from '../../model/queue_counts.js'
+import {ignoreNotFound} from '../broker_errors.js'
 import type {HttpClient} from '../http/client.js'
 import {path} from '../http/path.js'
 import * as queues from './queues/index.js'
@@ -25,15 +27,17 @@ export interface Consumer {
 }
 
 /**
- * Lists consumers: `GET /api/consumers/{vhost}` and `GET /api/queues/{vhost}`. Like rabbitmqctl, omits those of streams
- * and returns none for an unknown virtual host. Also omits those of deleted queues, which statistics may retain.
+ * Lists the consumers of all users: `GET /api/consumers/{vhost}`, `GET /api/queues/{vhost}` and `listHidden`. Like
+ * rabbitmqctl, omits those of streams and returns none for an unknown virtual host. Also omits those of deleted
+ * queues, which statistics may retain.
  *
  * @param vhost `undefined` for all virtual hosts
  * @param fields must include `queue.name`
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function list(client: HttpClient, vhost: string | undefined, fields: string[]): Promise<Consumer[]> {
-  const consumers = await listWithStreams(client, vhost, fields)
+  const visible = await listWithStreams(client, vhost, fields)
+  const consumers = [...visible, ...(await Array.fromAsync(listHidden(client, vhost)))]
   // An empty list can also mean that the user has no access: up to 4.0 for all but administrators, later for monitoring
   // users.
   if (consumers.length === 0 && session.isAdministrator(await session.whoami(client))) return []
@@ -42,17 +46,42 @@ export async function list(client: HttpClient, vhost: string | undefined, fields
   return consumers.filter(({queue}) => queueKeys.has(toKey(queue, vhost)))
 }
 
-const toKey = (queue: Consumer['queue'], vhost: string | undefined): string => `${vhost ?? queue.vhost}\0${queue.name}`
+/** Within one virtual host, the key of a queue is its name. */
+const toKey = (queue: Consumer['queue'], vhost: string | undefined): string =>
+  vhost === undefined ? `${queue.vhost}\0${queue.name}` : queue.name
 
 const consumerShape = {queue: 'object', channel_details: 'object'} as const
 
-/** Like `list`, with the consumers of streams and deleted queues, and so with only `GET /api/consumers/{vhost}`. */
+/**
+ * Lists what `GET /api/consumers/{vhost}` returns: also the consumers of streams and deleted queues, but without the
+ * monitoring tag only the user's own.
+ */
 export function listWithStreams(client: HttpClient, vhost: string | undefined, fields: string[]): Promise<Consumer[]> {
   const fetchConsumers = (path: string, ...queueFields: string[]) => {
     const columns = [...fields, ...queueFields.map((field) => `queue.${field}`)].join()
     return client.list<Consumer>(path, {columns}, consumerShape)
   }
   return listContentsOrEmpty(client, vhost, 'consumers', fetchConsumers, ({queue}) => queue.vhost)
+}
+
+/**
+ * Yields the consumers that `listWithStreams` omits for a user without the monitoring tag: those of other users, and those
+ * of AMQP 1.0, which have no user. It calls `listOfQueue` for each queue whose count of consumers is not that of the user's own.
+ *
+ * @param vhost `undefined` for all virtual hosts
+ */
+export async function* listHidden(client: HttpClient, vhost: string | undefined): AsyncGenerator<Consumer> {
+  const caller = await session.whoami(client)
+  if (session.canMonitor(caller)) return
+  const ownCounts = await countListed(client, vhost)
+  const listed = await queues.list(client, vhost, ['vhost', 'name', 'type', 'state', 'consumers'], {
+    countsConsumers: true,
+  })
+  const shared = listed.filter(
+    (queue) => isAvailable(queue) && countOf(queue, 'consumers') !== (ownCounts.get(toKey(queue, vhost)) ?? 0),
+  )
+  for await (const consumers of mapInOrder(shared, (queue) => ignoreNotFound(listOfQueue(client, queue))))
+    yield* consumers?.filter(({channel_details: {user}}) => user !== caller.name) ?? []
 }
 
 /**
@@ -81,12 +110,19 @@ export const listAll = (client: HttpClient, vhost?: string) =>
     consumerShape,
   )
 
+/** Counts what `listWithStreams` lists, keyed by `toKey`. */
+const countListed = async (client: HttpClient, vhost: string | undefined): Promise<Map<string, number>> =>
+  countBy(await listWithStreams(client, vhost, ['queue.name']), ({queue}) => toKey(queue, vhost))
+
 /**
- * Counts the consumers of a virtual host, keyed by queue name: `GET /api/consumers/{vhost}`. New consumers appear
- * within five seconds. A user without access to the virtual host gets either an error (77) or an empty map.
+ * Counts the consumers of a virtual host, keyed by queue name: `GET /api/consumers/{vhost}`, and without the monitoring tag
+ * `GET /api/queues/{vhost}`. New consumers appear within five seconds, and in the latter within ten.
  */
-export async function countByQueue(client: HttpClient, vhost: string): Promise<Map<string, number>> {
-  return countBy(await listWithStreams(client, vhost, ['queue.name']), ({queue}) => queue.name)
+export async function countByQueue(client: HttpClient, vhost: string): Promise<Map<string, Count>> {
+  const counts = await countListed(client, vhost)
+  if (session.canMonitor(await session.whoami(client))) return counts
+  const listed = await queues.list(client, vhost, ['name', 'type', 'consumers'])
+  return new Map(listed.map((each) => [each.name, countOf(withListedCount(each, counts.get(each.name)), 'consumers')]))
 }
 
 /**
@@ -104,7 +140,7 @@ export async function fetchListedCounts(
   client: HttpClient,
   vhost: string | undefined,
 ): Promise<(queue: Queue) => Queue> {
-  const counts = countBy(await listWithStreams(client, vhost, ['queue.name']), ({queue}) => toKey(queue, vhost))
+  const counts = await countListed(client, vhost)
   const initial = session.canMonitor(await session.whoami(client)) && {consumers: 0}
   return (queue) => withListedCount({...initial, ...queue}, counts.get(toKey(queue, vhost)))
 }
@@ -145,7 +181,7 @@ async function readWithCounts(
   // The listing may wait for the statistics of a new queue, so the consumers are counted after it.
   const listed = await read(['name', 'type', ...queueFields])
   if (!listed) return undefined
-  const consumerCounts = canCountConsumers ? await countByQueue(client, vhost) : undefined
+  const consumerCounts = canCountConsumers ? await countListed(client, vhost) : undefined
   const merged = listed.map((queue) => ({
     ...queue,
     // The consumer count of a queue that is down is unknown: its consumers return when it recovers.

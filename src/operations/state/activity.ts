@@ -3,6 +3,7 @@ import {type Connection, list as listAmqpConnections} from '../../client/api/con
 import * as consumers from '../../client/api/consumers.js'
 import {listNamedVhosts} from '../../client/api/lookup.js'
 import * as environment from '../../client/api/nodes/environment.js'
+import * as session from '../../client/api/session/index.js'
 import {statisticsDelayMs} from '../../client/data_sources.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {groupBy} from '../../lib/collections.js'
@@ -50,6 +51,10 @@ export async function fetchClientFacts(client: HttpClient, state: VhostState): P
       type === 'queue' && hashExchangeTypes.includes(state.routing.findExchange(source)?.type ?? ''),
   )
   const connectionsByName = new Map(connections.map((connection) => [connection.name, connection]))
+  // Without the monitoring tag, the connections of other users are known only from their consumers.
+  if (!session.canMonitor(await session.whoami(client)))
+    for (const {connection: name, user} of [...receivers.values()].flat())
+      connectionsByName.getOrInsert(name, {name, user, vhost, node: ''})
   const globalQosConnections = new Set(clients.listWithGlobalPrefetch(rules.version, connections, liveChannels))
   const hashBindingsByQueue = groupBy(hashBindings, ({destination}) => destination)
   const celeryQueues = findCeleryQueues(state)
@@ -79,7 +84,10 @@ export async function fetchClientFacts(client: HttpClient, state: VhostState): P
     }
   }
   const activities = new Map(state.queues.map((queue) => [queue.name, toActivity(queue)]))
-  return {activities, declarations: {...declarationSettings, vhostClients: listDeclaringClients(connections)}}
+  return {
+    activities,
+    declarations: {...declarationSettings, vhostClients: listDeclaringClients([...connectionsByName.values()])},
+  }
 }
 
 /**

@@ -1,10 +1,11 @@
 import {isAmqp10Client, listAllProtocols} from '../../client/api/connections/index.js'
+import {type Consumer, listHidden} from '../../client/api/consumers.js'
 import * as session from '../../client/api/session/index.js'
 import {hasStatistics} from '../../client/api/statistics.js'
 import {clusterSupports, nodeSupports} from '../../client/api/versions.js'
 import {cachePerClient} from '../../client/http/cache.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {HttpError, ignoreError, ToolError} from '../../lib/errors.js'
+import {HttpError, ignoreError, StatisticsDisabled, ToolError} from '../../lib/errors.js'
 import type {ResourceRef} from './counts.js'
 
 // A queue does not report the protocol of its messages, and a peek returns them converted. So the only sign of AMQP 1.0
@@ -12,9 +13,13 @@ import type {ResourceRef} from './counts.js'
 
 const consequence = 'their messages would lose subject, to and other properties in the conversion to AMQP 0-9-1'
 
+/** An AMQP 1.0 consumer has no channel, and the handle of its link as its tag (rabbit_amqp_session.erl, 4.0.5 to 4.4.2). */
+const isAmqp10Consumer = ({consumer_tag: tag, channel_details: channel}: Consumer): boolean =>
+  channel.name === undefined && /^\d+$/.test(tag)
+
 /**
- * Lists the virtual hosts in which the user sees AMQP 1.0 clients: `GET /api[/vhosts/{vhost}]/connections`. If the API does
- * not show the clients' protocols, it only warns: a refusal would stop every move on such a broker.
+ * Lists the virtual hosts in which the user sees AMQP 1.0 clients: `GET /api[/vhosts/{vhost}]/connections`, and `listHidden`.
+ * If the API does not show the clients' protocols, it only warns: a refusal would stop every move on such a broker.
  *
  * @param vhost `undefined` for all virtual hosts
  * @param newest the cluster with the highest version that the clients will publish to, such as the new cluster of a
@@ -25,7 +30,9 @@ export async function listAmqp10Vhosts(client: HttpClient, vhost?: string, newes
   const connections = await listAllProtocols(client, ['vhost', 'protocol'], vhost).catch(ignoreError(HttpError))
   if (!connections || (connections.some(({protocol}) => protocol === undefined) && !(await hasStatistics(client))))
     client.warn(`the API does not show whether there are AMQP 1.0 clients: if so, ${consequence}.`)
-  return [...new Set(connections?.filter(isAmqp10Client).map((connection) => connection.vhost))]
+  const names = new Set(connections?.filter(isAmqp10Client).map((connection) => connection.vhost))
+  const hidden = (await Array.fromAsync(listHidden(client, vhost)).catch(ignoreError(StatisticsDisabled))) ?? []
+  return [...names.union(new Set(hidden.filter(isAmqp10Consumer).flatMap(({queue}) => queue.vhost ?? [])))]
 }
 
 /** Says, as a clause, that reading the messages of a virtual host with AMQP 0-9-1 would alter them. */

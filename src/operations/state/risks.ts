@@ -147,7 +147,7 @@ async function withVolumes(client: HttpClient, state: VhostState, requests: Volu
   return state.withFacts({volumes: new Map([...volumes, ...(await fetchVolumes(client, vhost, requests, since))])})
 }
 
-/** The counts in `state` may miss consumers that were too new for the statistics, or that need the monitoring tag. */
+/** The counts in `state` may miss consumers that were too new for the statistics. */
 async function withCurrentConsumers(client: HttpClient, state: VhostState, names: readonly string[]) {
   const counts = new Map(state.facts.consumers)
   const selected = new Set(names)

@@ -10,6 +10,7 @@ import {
   management,
   mockConnections,
   mockDisabledStatistics,
+  mockNoHiddenClients,
   mockOverview,
   mockRefusedChannelLookup,
   mockWhoami,
@@ -145,6 +146,7 @@ describe('a connection that is not in the statistics', () => {
     const counts = {listings: 0, lookups: 0}
     fakeServers.set(origin, (_, {pathname, searchParams: query}) => {
       if (pathname === '/api/whoami') return [200, {name: 'u', tags: [tag]}]
+      if (pathname === '/api/consumers' || pathname === '/api/queues') return [200, []]
       if (pathname === '/api/overview')
         return [200, {rabbitmq_version: version, ...(tag === 'monitoring' && {listeners})}]
       if (pathname === '/api/nodes') return [200, [{running: true, applications: [{name: plugin}]}]]
@@ -366,6 +368,7 @@ describe('a list that succeeds without statistics', () => {
       .reply(200, {name: 'u', tags: ['management']})
     management().get('/api/connections/username/u').query(true).optionally().reply(200, [])
     management().get('/api/overview').query({columns: 'disable_stats'}).optionally().reply(200, reply)
+    mockNoHiddenClients()
     if (version !== '4.3.6') mockOverview(version)
     management().get(`/api${path}`).query(true).reply(200, items)
     expect({...(await run('-s', ...line.split(' '))), settingRequests}).toMatchObject({exitCode: 0, settingRequests: 0})

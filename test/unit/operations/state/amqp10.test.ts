@@ -26,6 +26,7 @@ describe('listAmqp10Vhosts', () => {
   }
 
   it('does not take a failed listing for one without such clients', async () => {
+    mockWhoami(['administrator'])
     expect(await listWarnings(500, {})).toEqual(unknown)
   })
 
