@@ -202,7 +202,12 @@ async function importChanges(execution: Execution, changes: readonly Change[]): 
         throw error
       })
     }
-    await pRetry(send, {retries: 3, minTimeout: 500, shouldRetry: ({error}) => bulk.isVhostPossiblyStarting(error)})
+    await pRetry(send, {
+      retries: 3,
+      minTimeout: 500,
+      maxRetryTime: client.remainingMs,
+      shouldRetry: ({error}) => bulk.isVhostPossiblyStarting(error),
+    })
     for (const change of changes) outcomes.complete(change)
   } catch (error) {
     // A repeated check has recorded the outcome of some changes. The others are applied individually.
