@@ -15,6 +15,7 @@ import {fetchUpstreamRisks} from '../../state/risks.js'
 import {findBrokenEnds, findBufferRisks, findDestinationRisks, toEnd} from '../../state/shovels.js'
 import * as kinds from '../kinds/index.js'
 import {itemKeyOf, type Kind} from '../kinds/kind.js'
+import {withOwnUrisAsLocal} from './own_uris.js'
 import {type Change, replacesQueue, vhostNameOf} from './plan.js'
 import {predictState} from './prediction.js'
 import {removesObject} from './risks.js'
@@ -67,10 +68,10 @@ export async function fetchShovelRouteRisks(client: HttpClient, changes: readonl
   const changedKeys = new Set(changes.map(({kind, item}) => itemKeyOf(kind, item)))
   const deletedVhosts = changes.filter(({kind, action}) => kind === kinds.vhost && action === 'delete').map(vhostNameOf)
   const live = (await listShovels(client, []).catch(ignoreStatus(401, 403))) ?? []
-  const shovels = [
+  const shovels = await withOwnUrisAsLocal(client, [
     ...live.filter((each) => !changedKeys.has(itemKeyOf(kinds.parameter, each)) && !deletedVhosts.includes(each.vhost)),
     ...changes.filter(({item, action}) => item.component === 'shovel' && action !== 'delete').map(({item}) => item),
-  ]
+  ])
   const usedVhosts = new Set(shovels.flatMap((each) => [toEnd(each, 'src').localVhost, toEnd(each, 'dest').localVhost]))
   const risks: Risk[] = []
   for (const [vhost, planned] of groupBy(changes, vhostNameOf)) {

@@ -69,6 +69,22 @@ describe('a shovel that stays', () => {
     expect(await listRisks(absent(objects))).toEqual([])
   })
 
+  it.each([
+    ['amqp://app:s3cret@localhost', undefined, true],
+    ['amqps://One/%2F?heartbeat=5', undefined, true],
+    ['amqp://localhost:5673', undefined, false],
+    ['amqp://localhost/other', undefined, false],
+    ['amqp://[::1]:5673', 5673, true],
+    ['amqp://two:5673', 5673, true],
+    ['amqp://localhost', 5673, false],
+    ['amqp://blue:5673', 5673, false],
+  ])('with %s, beside a listener on port %s, leads to this cluster: %s', async (uri, port, isOwn) => {
+    const listeners = port && [{node: 'rabbit@two', protocol: 'amqp', port}]
+    broker.responses.set('/overview', {node: 'rabbit@one', cluster_name: 'mq', rabbitmq_version: '4.2.5', listeners})
+    broker.setParameters(createShovel({...toQueue, 'dest-uri': uri}))
+    expect(await listRisks(absent(queue('out')))).toEqual(isOwn ? ['shovel-route queue out'] : [])
+  })
+
   it('counts if it is stored in another virtual host', async () => {
     broker.setParameters({...createShovel(toQueue), vhost: 'links'})
     expect(await listRisks(absent(queue('out')))).toEqual(['shovel-route queue out'])
