@@ -17,13 +17,13 @@ export const isInternalItem = (item: JsonObject): boolean =>
 
 /**
  * Whether rmqctl has created an item. A backup must keep a person's `rmqctl-migrate-admin`, so a reserved prefix is not
- * enough. Only the marker and the runtime parameters of a migration have names without a generated part.
+ * enough. Only the marker of a migration and parameters, which have a `value`, need no generated part in their names.
  */
 export const isOwnItem = (item: JsonObject): boolean =>
   isTemporaryGrant(item) ||
   listNames(item)
     .filter((name) => isRmqctlObject(name) || name.startsWith(temporaryPolicyPrefix))
-    .some((name) => /-[0-9a-f]{8}/.test(name) || name === markerName || 'component' in item)
+    .some((name) => /-[0-9a-f]{8}/.test(name) || name === markerName || 'value' in item)
 
 /** Lists the fields in which a binding or a topic permission has the temporary object of a replacement, not its own. */
 function listDivertedFields(item: JsonObject): string[] {

@@ -241,7 +241,7 @@ describe('a document', () => {
     {global_parameters: [{name: 'rmqctl-replacing-x', value: {}}]},
     {global_parameters: [{name: 'rmqctl-migrate-x', value: {}}]},
     {queues: [{vhost: '/', name: 'rmqctl-queue-0123456789abcdef'}]},
-    {policies: [{vhost: '/', name: 'rmqctl-stand-in-x', pattern: '', definition: {'max-length': 1}}]},
+    {policies: [{vhost: '/', name: 'rmqctl-stand-in-0123abcd-0', pattern: '', definition: {'max-length': 1}}]},
   ])('cannot define %j, which an export may contain', async (definitions) => {
     expect(await run('apply', define(definitions))).toEqual(refusal('reserved for rmqctl'))
     expect(await run('apply', define({rabbitmq_version: '4.2.5', ...definitions}))).toMatchObject(success)

@@ -67,7 +67,6 @@ describe('text input', () => {
       'cli/help/doc_formatter.ts', // rmqctl's own documentation
       'cli/parser/doc_pages.ts', // the same
       'cli/via/local_tools.ts', // wrapper scripts in PATH
-      'config/system_ca.ts', // the PEM files of the system
       'config/tunnels/program.ts', // the output of ssh and kubectl
       'lib/file_owners.ts', // /etc/passwd and /etc/group
       'lib/processes.ts', // /proc
