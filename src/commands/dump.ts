@@ -10,7 +10,7 @@ import {ToolError} from '../lib/errors.js'
 import {formatList} from '../lib/text.js'
 import {dump} from '../operations/definitions/export/dump.js'
 import {serializeDefinitions} from '../operations/definitions/export/serialize.js'
-import {assertNoReplacement} from '../operations/state/unfinished_replacements.js'
+import {assertNoReplacement} from '../operations/exports/unfinished_replacements.js'
 
 const passwordComment = `\
 # Passwords are omitted: existing users keep theirs. To create a user, apply needs one, such as:

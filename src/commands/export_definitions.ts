@@ -13,8 +13,9 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import * as definitions from '../client/api/definitions/export.js'
 import {jsonToTerm} from '../lib/erlang/term.js'
 import {parse} from '../lib/json.js'
-import {withoutOwnItems} from '../operations/state/own_objects.js'
-import {assertNoReplacement, fetchJournals} from '../operations/state/unfinished_replacements.js'
+import {fetchJournals} from '../operations/exports/journals.js'
+import {withoutOwnItems} from '../operations/exports/own_objects.js'
+import {assertNoReplacement} from '../operations/exports/unfinished_replacements.js'
 
 export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitions> {
   static override summary = 'Export users, virtual hosts, queues and all other definitions to a file'

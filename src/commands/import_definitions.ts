@@ -19,9 +19,9 @@ import {ToolError} from '../lib/errors.js'
 import {isObject, type JsonObject} from '../lib/json.js'
 import {pluralize} from '../lib/text.js'
 import {describeMistakenTags} from '../model/user_tags.js'
+import {withoutOwnItems} from '../operations/exports/own_objects.js'
+import {assertNoReplacement} from '../operations/exports/unfinished_replacements.js'
 import {assertNoForeignUri} from '../operations/state/link_uris.js'
-import {withoutOwnItems} from '../operations/state/own_objects.js'
-import {assertNoReplacement} from '../operations/state/unfinished_replacements.js'
 import {renameOnlyVhost} from '../operations/state/vhost_export.js'
 
 export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitions> {

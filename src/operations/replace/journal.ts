@@ -75,7 +75,8 @@ export async function readJournals(
   return {journals, unusable}
 }
 
-function parseJournal(name: string, value: Json): StoredJournal | undefined {
+/** Parses a global parameter, or returns `undefined` if it is no journal. */
+export function parseJournal(name: string, value: Json): StoredJournal | undefined {
   if (!isJournalName(name) || !isObject(value) || !isName(value.vhost)) return undefined
   const journal = decodeJournal(value)
   if (isJournal(journal)) return {name, journal: journal as Journal}

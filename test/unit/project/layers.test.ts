@@ -81,6 +81,8 @@ describe('the rabbitmqctl clone', () => {
   /** The exceptions: checks and tables of names that both halves use. */
   const sharedOperations = [
     /^operations\/(state\/|preflight\.ts|temporary\.ts)/,
+    // Exports and imports, which read the journals of replacements
+    /^operations\/(exports\/|checksums\.ts|replace\/(item|journal\w*)\.ts)/,
     // Completion, and the hints of set_policy
     /^operations\/definitions\/(kinds\/(kind|known_settings|values)|load\/typos)\.ts/,
     /^operations\/diagnostics\/(displaced_policies|upgrade\/versions)\.ts/,

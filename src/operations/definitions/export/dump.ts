@@ -5,7 +5,8 @@ import {VhostNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {type Json, type JsonObject, omitFields} from '../../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../../lib/redact.js'
-import {fetchJournals} from '../../state/unfinished_replacements.js'
+import {fetchJournals, listJournalsIn, unblockUsers} from '../../exports/journals.js'
+import {isVerified} from '../../replace/journal.js'
 import {groupByCategory} from '../apply/undo.js'
 import {binding, exchange, kinds, queue, sortByKindAndName, topicPermission, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, isDefaultValue, isInVhost, itemKeyOf, type Kind, toDefinition} from '../kinds/kind.js'
@@ -59,6 +60,9 @@ export async function dump(client: HttpClient, onlyVhost?: string): Promise<Dump
   const hasInvalidArguments = selectedItems.some(
     ({kind, item}) => item.name === '' || kind.listArgumentProblems?.(item).length,
   )
+  const verified = []
+  for (const stored of listJournalsIn({global_parameters: journals}))
+    if (stored.journal.blockedUsers.length > 0 && (await isVerified(client, stored))) verified.push(stored)
   const listItems = (kind: Kind) => allItems.filter((each) => each.kind === kind).map(({item}) => item)
   return {
     definitions: {
@@ -66,7 +70,7 @@ export async function dump(client: HttpClient, onlyVhost?: string): Promise<Dump
         ...(onlyVhost === undefined ? {covers_vhosts: true} : {vhost: onlyVhost}),
         ...(hasInvalidArguments && {allow_invalid_arguments: true}),
       },
-      ...groupByCategory(items, dumpedKinds),
+      ...unblockUsers(groupByCategory(items, dumpedKinds) as JsonObject, verified),
     },
     unreadable: scopeKinds.filter((kind) => !readableKinds.includes(kind)),
     variables: references.variables,

@@ -1,5 +1,5 @@
 import {isSameJson, type JsonObject} from '../../../lib/json.js'
-import {describeUnfinished} from '../../state/unfinished_replacements.js'
+import {describeUnfinished} from '../../exports/unfinished_replacements.js'
 import {type Category, categories, isInVhost, itemKeyOf, type Kind, nameOf} from '../kinds/kind.js'
 import {type DocumentPath, toMap} from '../kinds/values.js'
 import {ItemFilter} from '../plan/item_filter.js'

@@ -1,7 +1,7 @@
 import {findAmbiguousEntry} from '../../../client/table_values.js'
 import {groupBy} from '../../../lib/collections.js'
 import {type JsonObject, omitFields} from '../../../lib/json.js'
-import {isInternalItem, isOwnItem} from '../../state/own_objects.js'
+import {isInternalItem, isOwnItem} from '../../exports/own_objects.js'
 import {kindOf} from '../kinds/index.js'
 import {type Category, isInVhost, type Kind} from '../kinds/kind.js'
 import {type DocumentPath, isEmptyValue} from '../kinds/values.js'

@@ -3,7 +3,8 @@ import {mapValues} from '../../../lib/collections.js'
 import {type JsonObject, someScalar} from '../../../lib/json.js'
 import {supports} from '../../../model/capabilities.js'
 import {exchangeFlags} from '../../../model/topology.js'
-import {restoreDiverted} from '../../state/own_objects.js'
+import {unblockUsers} from '../../exports/journals.js'
+import {restoreDiverted} from '../../exports/own_objects.js'
 import {globalParameter, parameter, user} from '../kinds/index.js'
 import type {Kind} from '../kinds/kind.js'
 import type {SchemaViolation} from '../kinds/validation.js'
@@ -166,7 +167,7 @@ export class DocumentResolver {
 
 function normalizeExport(document: JsonObject): JsonObject {
   const hasMd5Hashes = supports(String(document.rabbit_version), 'md5Exports')
-  return mapItems(restoreDiverted(document), {
+  return mapItems(unblockUsers(restoreDiverted(document)), {
     // Up to 3.5, RabbitMQ supported only MD5 hashes, and exports do not name the algorithm.
     users: (item) => (hasMd5Hashes ? {hashing_algorithm: 'rabbit_password_hashing_md5', ...item} : item),
     // The broker exports the text that it has imported, and 3.10 `undefined` for a missing flag. `"true"` stays an error,

@@ -1,6 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import {mockNetwork} from '../../../helpers/network.js'
 import {toFile} from '../../../helpers/plans.js'
+import {createJournal} from '../../../helpers/replacement.js'
 import {run} from '../../../helpers/run.js'
 
 mockNetwork()
@@ -30,7 +31,7 @@ describe('an export', () => {
   })
 
   it('gets a note if it dates from an unfinished replacement', async () => {
-    const journal = global('rmqctl-replacing-myk58asw-be0def5e', {vhost: '/', items: [{name: 'orders'}]})
+    const journal = global('rmqctl-replacing-myk58asw-be0def5e', createJournal())
     expect((await validateExport(journal)).stderr).toContain("unfinished replacement of 'orders' in vhost '/'")
   })
 

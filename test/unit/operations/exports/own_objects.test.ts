@@ -1,12 +1,14 @@
 import {readFileSync} from 'node:fs'
 import {describe, expect, it} from 'vitest'
-import {withoutOwnItems} from '../../../../src/operations/state/own_objects.js'
-import {describeUnfinished} from '../../../../src/operations/state/unfinished_replacements.js'
+import {withoutOwnItems} from '../../../../src/operations/exports/own_objects.js'
+import {describeUnfinished} from '../../../../src/operations/exports/unfinished_replacements.js'
+import {checksumOf} from '../../../../src/operations/replace/journal.js'
 import {temporaryObjectName} from '../../../../src/operations/temporary.js'
 import {FakeBroker} from '../../../helpers/fake_broker.js'
 import {FakeDirectory} from '../../../helpers/fake_directory.js'
 import {management} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
+import {createItem, createJournal} from '../../../helpers/replacement.js'
 import {type RunOutcome, run, runAs} from '../../../helpers/run.js'
 import {writeTemporaryFile} from '../../../helpers/stub_broker.js'
 
@@ -99,12 +101,35 @@ describe.each(Object.entries(transfers))('%s', (_, transfer) => {
     expect(stderr).toContain(`'${name}' in vhost '${sample}'`)
     expect(JSON.stringify(result)).not.toContain('rmqctl-')
   })
+
+  it.each([
+    ['the limit of a verified journal', 7],
+    ['the block if the journal is forged', 0],
+  ])('gives a user %s', async (_, limit) => {
+    const {definitions} = readSample('conversion')
+    if (limit === 0) definitions.global_parameters[0].value.blockedUsers[0].limit = 8
+    expect((await transfer(definitions)).result.users).toMatchObject([
+      {name: 'billing', limits: {'max-connections': limit}},
+    ])
+  })
 })
 
 describe('withoutOwnItems', () => {
   it.each(['restart', 'purge'])('omits what a %s leaves', (sample) => {
     const {nodes: _, definitions, ...lists} = readSample(sample)
     expect(JSON.stringify(withoutOwnItems(definitions ?? lists))).not.toContain('rmqctl-')
+  })
+
+  it("removes the block of a user who had no limit, in the format of rabbitmqctl's export", () => {
+    const journal = createJournal({blockedUsers: [{user: 'app', limit: null}]})
+    const value = Object.entries({...journal, blockedUsers: [{user: 'app', limit: 'null'}]})
+    const users = [
+      {name: 'app', limits: {'max-channels': 5, 'max-connections': 0}},
+      {name: 'banned', limits: {'max-connections': 0}},
+      {name: journalName, tags: [checksumOf({name: journalName, journal})]},
+    ]
+    const definitions = JSON.parse(JSON.stringify({users, global_parameters: [{name: journalName, value}]}))
+    expect(withoutOwnItems(definitions).users).toEqual([{name: 'app', limits: {'max-channels': 5}}, users[1]])
   })
 
   it('omits a tap and the policy copy of an apply', () => {
@@ -151,7 +176,7 @@ describe('describeUnfinished', () => {
 
   it.each([
     ['bindings whose journal is lost', {queues, bindings: [binding(temporary)]}, "'orders' in vhost '/'"],
-    ['a compressed journal', {global_parameters: [journal({compressed: 'AA=='})]}, "objects in vhost '/'"],
+    ['a journal of an unknown format', {global_parameters: [journal({compressed: 'AA=='})]}, "objects in vhost '/'"],
     ['blocked users', {global_parameters: [journal({blockedUsers: [{user: 'a'}]})]}, "objects in vhost '/'"],
   ])('finds %s, but not from another virtual host', (_, definitions, subject) => {
     expect(describeUnfinished(definitions)).toContain(`replacement of ${subject}, so`)
@@ -180,9 +205,19 @@ describe.each([
     const broker = new FakeDirectory()
     broker.addQueue('kept')
     broker.responses.set('/definitions', {vhosts: [{name: '/'}], queues: [queue('kept')]})
-    broker.globalParameters.set(journalName, journal({vhost, items: [{name: 'orders'}]}).value)
+    broker.globalParameters.set(journalName, {vhost, items: [{...createItem(), vhost}], blockedUsers: []})
     expect(await run(...args)).toMatchObject({exitCode, stdout: expect.stringContaining('kept')})
   })
+})
+
+it('dump gives a blocked user its own limit', async () => {
+  const broker = new FakeDirectory()
+  const journal = createJournal({blockedUsers: [{user: 'guest', limit: 7}]})
+  broker.globalParameters.set(journalName, journal)
+  broker.addUser(journalName, [checksumOf({name: journalName, journal})])
+  broker.responses.set('/user-limits', [{user: 'guest', value: {'max-connections': 0}}])
+  const {exitCode, stdout} = await run('dump', '--json')
+  expect([exitCode, JSON.parse(stdout).users]).toMatchObject([3, [{name: 'guest', limits: {'max-connections': 7}}]])
 })
 
 it('dump names a queue whose temporary queue has its bindings', async () => {

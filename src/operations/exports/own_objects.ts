@@ -3,6 +3,7 @@ import {isTemporary as isTemporaryGrant} from '../../client/api/permissions/mark
 import {groupValues, mapValues} from '../../lib/collections.js'
 import {isObject, type JsonObject, omitFields} from '../../lib/json.js'
 import {isRmqctlObject, markerName, temporaryObjectName, temporaryPolicyPrefix} from '../temporary.js'
+import {unblockUsers} from './journals.js'
 
 // The objects that rmqctl creates for one command or one migration, as they appear in definitions.
 
@@ -59,7 +60,7 @@ export function restoreDiverted(definitions: JsonObject): JsonObject {
 /** Returns definitions without the objects of `isOwnItem`, for an export or an import. Lasting exchanges stay. */
 export function withoutOwnItems(definitions: JsonObject): JsonObject {
   const restored = restoreDiverted(definitions)
-  return mapValues(restored, (items, category) => {
+  return mapValues(unblockUsers(restored), (items, category) => {
     if (category === 'vhosts' || !Object.hasOwn(identityFields, category) || !Array.isArray(items)) return items
     const kept = items.filter((item) => !isObject(item) || !isOwnItem(item))
     if (restored === definitions || !kept.every(isObject)) return kept
