@@ -9,7 +9,7 @@ export const accessKinds = ['configure', 'write', 'read'] as const
 export interface Need {
   access: (typeof accessKinds)[number]
   pattern: string
-  /** Set if `pattern` stands for one name. */
+  /** The object at hand, if it is known. */
   name?: string
 }
 
@@ -19,8 +19,10 @@ export interface VhostNeeds {
   needs: Need[]
 }
 
-/** Returns the need for one right on one queue or exchange. */
-export const toNeed = (access: Need['access'], name: string): Need => ({access, pattern: escapePattern(name), name})
+/** Returns the need for one right on one queue or exchange. rmqctl's own have other names in the next run. */
+export function toNeed(access: Need['access'], name: string): Need {
+  return {access, pattern: name.startsWith('rmqctl-') ? 'rmqctl-.*' : escapePattern(name), name}
+}
 
 /** Returns the needs for all three rights on the names that match a pattern. */
 export const needAll = (pattern: string): Need[] => accessKinds.map((access) => ({access, pattern}))

@@ -20,6 +20,14 @@ beforeEach(() => {
 const setEntry = (patterns: object) =>
   broker.responses.set('/permissions/guest', {user: 'guest', vhost: '/', ...fullAccess, ...patterns})
 
+it('the dry run of a conversion exits with 77 if its lease is forbidden, and advises a pattern for every run', async () => {
+  setEntry({configure: '^(?!rmqctl-replacing-)'})
+  const outcome = await run('convert_queues', 'work', '--dry-run')
+  expect(outcome).toMatchObject({exitCode: 77, stderr: expect.stringContaining('|^(rmqctl-.*)$')})
+  setEntry({configure: '^(?!other$)'})
+  expect(await run('convert_queues', 'work', '--dry-run')).toMatchObject({exitCode: 0})
+})
+
 describe.each([
   ['move_messages failed work', {configure: '^(?!rmqctl-)'}],
   ['move_messages failed work', {configure: '^rmqctl-'}],

@@ -13,7 +13,7 @@ import {preflight, type Requirements, type ResourceAccess} from '../../preflight
 import {countAdditionalQueues, queueReplacementRequirements} from '../../replace/requirements.js'
 import {hasLocalUri, withLocalUriTag} from '../../state/link_uris.js'
 import {assertNoPartition} from '../../state/partitions.js'
-import {temporaryObjectName} from '../../temporary.js'
+import {generateTemporaryName, journalPurpose, temporaryObjectName} from '../../temporary.js'
 import {binding, exchange, parameter, permission, queue, user, vhost as vhostKind, vhostLimits} from '../kinds/index.js'
 import {mergeRaisedLimits} from '../kinds/vhost_limits.js'
 import {type Change, hasWrites, movesMessages, type Plan, type Recovery, vhostNameOf} from './plan.js'
@@ -168,6 +168,8 @@ function listResourceAccess({kind, action, item, effects: {bindings = [], return
     const names = [name, temporaryObjectName({kind: kind === queue ? 'queue' : 'exchange', name})]
     if (returnExchange !== undefined) names.push(returnExchange)
     return [
+      // The lease
+      {vhost, access: 'configure', name: generateTemporaryName(journalPurpose)},
       ...names.flatMap((each) =>
         (['configure', 'write', 'read'] as const).map((access) => ({vhost, access, name: each})),
       ),
