@@ -36,7 +36,9 @@ export default class Validate extends BaseCommand<typeof Validate> {
       access: toAccessOptions(this.flags, this.context),
     })
     const {present, absent} = desired
-    const notes = [...desired.notes, ...(await describeMissingDependencies(desired))].map((note) => `${note}.`)
+    const notes = [...desired.notes, ...(await describeMissingDependencies(desired, this.flags.strict))].map(
+      (note) => `${note}.`,
+    )
     if (this.flags.strict && notes.length > 0) throw new ProblemList(notes)
     for (const note of notes) this.io.warn(`Note: ${note}`)
     await this.printer.printValue(`The files are valid: ${pluralize(present.size + absent.size, 'object')}.`)

@@ -58,6 +58,14 @@ describe('validate', () => {
     expect(await run('validate', '--strict', file)).toEqual({exitCode: 65, stdout: '', stderr})
   })
 
+  it('needs the queue of a binding with --strict, but no shared exchange, if the files list none', async () => {
+    const binding = 'bindings: [{source: events, destination: b}]'
+    expect(await run('validate', write('a.yaml', binding))).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await run('validate', '--strict', write('a.yaml', binding))).toMatchObject({exitCode: 65})
+    const file = write('b.yaml', `${binding}\nqueues: [{name: b}]`)
+    expect(await run('validate', '--strict', file)).toMatchObject({exitCode: 0})
+  })
+
   it('passes with --strict if there is no note', async () => {
     const file = write('strict.yaml', 'queues: [{name: a, arguments: {x-max-length: 5}}]')
     expect(await run('validate', '--strict', file)).toMatchObject({exitCode: 0, stderr: ''})

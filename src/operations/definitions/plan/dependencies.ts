@@ -87,10 +87,13 @@ export const describeIgnoredBindings = (
 /**
  * Returns up to 20 warnings about objects in `desired.scopes` that the files refer to but do not define, such as a
  * misspelt dead-letter exchange, which would silently drop dead letters.
+ *
+ * @param expectsQueues whether the queue of a binding counts even outside those scopes
  */
-export function describeMissingDependencies(desired: DesiredState): Promise<string[]> {
+export function describeMissingDependencies(desired: DesiredState, expectsQueues: boolean): Promise<string[]> {
   const isExpected = ({kind, item}: DefinitionItem) =>
-    desired.scopes.some(({category, vhost: name}) => category === kind.category && name === item.vhost) &&
+    ((expectsQueues && kind === queue) ||
+      desired.scopes.some(({category, vhost: name}) => category === kind.category && name === item.vhost)) &&
     !kind.isBuiltIn?.(item) &&
     !(kind === vhost && item.name === '/')
   const pairs = [...desired.present.values()].flatMap((each) =>
