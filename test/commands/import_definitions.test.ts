@@ -276,6 +276,13 @@ describe('import_definitions', () => {
       })
     })
 
+    it("ignores the built-in exchange in rabbitmqctl's export", async () => {
+      mockExistingUsers(definitions.users)
+      const text = JSON.stringify({...definitions, exchanges: [{vhost: 'orders', name: 'amq.rabbitmq.log'}]})
+      const {stderr} = await run('import_definitions', holding(text), '--skip-if-unchanged')
+      expect(stderr).toContain('nothing was imported')
+    })
+
     for (const users of [[], [{name: 'a', tags: ['x']}], [{name: 'a'}]]) {
       it(`imports the file if the broker has the users ${JSON.stringify(users)}`, async () => {
         mockExistingUsers(users)

@@ -199,6 +199,8 @@ export async function isAlreadyImported(client: HttpClient, definitions: JsonObj
     if (!Array.isArray(items)) return false
     const stored = new Map(getItems(exported, category).map((item) => [getKey(category, item), item]))
     return items.every((item) => {
+      // The broker skips these. rabbitmqctl exports `amq.rabbitmq.log`, which the API does not.
+      if (category === 'exchanges' && isObject(item) && String(item.name).startsWith('amq.')) return true
       const current = isObject(item) && stored.get(getKey(category, item))
       return current && matchesStored(category, item, current)
     })
