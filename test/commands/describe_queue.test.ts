@@ -104,6 +104,11 @@ function serveMissingQueue() {
 }
 
 describe('describe_queue', () => {
+  it("names the user of a consumer whose connection is hidden, as another user's is", async () => {
+    serve({'/api/vhosts/orders/connections': [], '/api/vhosts/orders/channels': []})
+    expect((await run('describe_queue', '-p', vhost, name)).stdout).toMatch(/^Consumers\n {2}user billing \(c\)/m)
+  })
+
   it('exits with 65 if the queue is deleted between two requests', async () => {
     const api = management()
     api

@@ -130,7 +130,10 @@ function toConsumerEntry({consumer, client, held: unackedCount}: ConsumerDescrip
   const unackedText = unackedCount === undefined ? '' : formatUnacked(unackedCount, prefetchCount)
   const customTag = tag.startsWith('amq.ctag-') ? '' : `tag ${tag}`
   const details = [isAckRequired ? unackedText : 'automatic acknowledgement', active ? '' : 'on standby', customTag]
-  return [client ? formatApplication(client) : 'unknown', details.filter(Boolean).join(', ')]
+  // Without the monitoring tag, the connection of another user is hidden.
+  const {user = '', connection_name: connection = ''} = consumer.channel_details
+  const known = client ?? {name: '', product: '', user, host: connection, connections: [connection]}
+  return [client || user ? formatApplication(known) : 'unknown', details.filter(Boolean).join(', ')]
 }
 
 /** The broker reports the number of unacknowledged messages only for the whole channel. */
