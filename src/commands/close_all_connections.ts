@@ -68,7 +68,7 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
     const {global, node, vhost} = this.flags
     const scope = global ? {vhost: undefined, node} : {vhost}
     const outcome = `closed ${pluralize(closedCount, 'connection')}, but others stay open`
-    await assertNoHiddenClient(this.client, {kind: 'connection', ...scope}, outcome)
+    await assertNoHiddenClient(this.client, {kind: 'connection', ...scope}, outcome, 'Use an administrator.')
     this.io.warn(`Note: user '${user.name}' can close only its own connections; all others stay open.`)
   }
 }

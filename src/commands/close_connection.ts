@@ -75,7 +75,7 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
     await super.work()
     if (!this.selection) return
     const selection = {kind: 'connection', vhost: undefined, conditions: this.selection.conditions} as const
-    await assertNoHiddenClient(this.client, selection, "other users' connections stay open")
+    await assertNoHiddenClient(this.client, selection, "other users' connections stay open", 'Use an administrator.')
   }
 
   protected override async perform() {

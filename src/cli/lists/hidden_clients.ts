@@ -22,6 +22,7 @@ export async function assertNoHiddenClient(
   client: HttpClient,
   selection: ClientSelection,
   outcome: string,
+  advice = 'Use a user with that tag, or select your own with --where user=NAME.',
 ): Promise<void> {
   const {kind, vhost, node, conditions = []} = selection
   const check = async () => {
@@ -31,7 +32,7 @@ export async function assertNoHiddenClient(
       const isExcluded = conditions.some(({column, findViolation}) => known[column] && findViolation(known[column]))
       if (!channel.user || isExcluded || (node !== undefined && node !== channel.node)) continue
       throw new ToolError(
-        `${outcome}: user '${channel.user}' consumes from '${queue.name}' in vhost '${queue.vhost}', but without the monitoring tag, user '${(await whoami(client)).name}' sees only its own ${kind}s.`,
+        `${outcome}: user '${channel.user}' consumes from '${queue.name}' in vhost '${queue.vhost}', but without the monitoring tag, user '${(await whoami(client)).name}' sees only its own ${kind}s. ${advice}`,
         'partial',
       )
     }

@@ -57,7 +57,7 @@ export const riskRemedies: Record<RiskCause, string | undefined> = {
   'alternate-exchange': 'keep a queue without limits behind its alternate exchange',
   federation: 'check that its buffer queues on the upstreams are empty',
   shovel: 'check the route with describe_exchange',
-  'shovel-route': 'delete the shovel too, or keep its queues, exchanges and bindings',
+  'shovel-route': 'delete the shovel first, or keep its queues, exchanges and bindings',
   disconnection: 'let its client empty it, or stop that client first',
   replacement: undefined,
   'topic-permissions': 'keep it, or clear its topic permissions first',
