@@ -13,9 +13,9 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import * as definitions from '../client/api/definitions/export.js'
 import {jsonToTerm} from '../lib/erlang/term.js'
 import {parse} from '../lib/json.js'
-import {fetchJournals} from '../operations/exports/journals.js'
 import {withoutOwnItems} from '../operations/exports/own_objects.js'
 import {assertNoReplacement} from '../operations/exports/unfinished_replacements.js'
+import {fetchJournalParameters} from '../operations/replace/journal.js'
 
 export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitions> {
   static override summary = 'Export users, virtual hosts, queues and all other definitions to a file'
@@ -74,7 +74,7 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
     const {client, explicitVhost} = this
     const [exported, journals] = await Promise.all([
       definitions.exportAll(client, explicitVhost),
-      explicitVhost === undefined ? undefined : fetchJournals(client),
+      explicitVhost === undefined ? undefined : fetchJournalParameters(client),
     ])
     const text = await definitions.serializeExport(client, withoutOwnItems(exported))
     if (path === '-' && this.printer.isPlain) await this.printer.printValue(jsonToTerm(parse(text)))

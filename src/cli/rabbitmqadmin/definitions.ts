@@ -6,9 +6,9 @@ import {path} from '../../client/http/path.js'
 import {isObject, type JsonObject} from '../../lib/json.js'
 import {parseUserJson} from '../../lib/user_json.js'
 import {withoutUndefinedDefaultType} from '../../model/undefined_queue_type.js'
-import {fetchJournals} from '../../operations/exports/journals.js'
 import {withoutOwnItems} from '../../operations/exports/own_objects.js'
 import {assertNoReplacement} from '../../operations/exports/unfinished_replacements.js'
+import {fetchJournalParameters} from '../../operations/replace/journal.js'
 import {assertNoForeignUri} from '../../operations/state/link_uris.js'
 import {replaceFile} from '../../output/files.js'
 import {inputLimits, readTextFile} from '../../output/input.js'
@@ -21,7 +21,7 @@ export async function exportDefinitions(session: AdminSession, args: readonly st
   const apiPath = getDefinitionsPath(session)
   const {vhost} = session.settings
   const [definitions, journals] = await session.send(apiPath, (client) =>
-    Promise.all([client.get<JsonObject>(apiPath), vhost ? fetchJournals(client) : undefined]),
+    Promise.all([client.get<JsonObject>(apiPath), vhost ? fetchJournalParameters(client) : undefined]),
   )
   const cleaned = mapItems(withoutOwnItems(definitions), {vhosts: withoutUndefinedDefaultType})
   const text = await serializeExport(session.client, cleaned)

@@ -1,14 +1,7 @@
 import {getItems, mapItems} from '../../client/api/definitions/items.js'
-import * as parameters from '../../client/api/parameters.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {ignoreStatus} from '../../lib/errors.js'
 import {isObject, type Json, type JsonObject, omitFields} from '../../lib/json.js'
 import {checksumOf, parseJournal, type StoredJournal} from '../replace/journal.js'
 import {journalPrefix} from '../temporary.js'
-
-/** Reads the journals as global parameters, which the definitions of one virtual host lack: `GET /api/global-parameters`. */
-export const fetchJournals = async (client: HttpClient): Promise<JsonObject[]> =>
-  (await parameters.listGlobalByPrefix(client, journalPrefix).catch(ignoreStatus(401, 403))) ?? []
 
 /** rabbitmqctl exports the value of a global parameter as a list of pairs, and null as text (4.2.5). */
 function fromCliExport(value: Json): Json {

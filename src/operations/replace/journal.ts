@@ -53,13 +53,17 @@ export interface UnusableJournal {
 }
 
 /**
- * Reads the journals of replacements, sorted by name: `GET /api/global-parameters`. The result is empty for users who
- * may not read global parameters; they cannot write a journal either.
+ * Fetches the global parameters that are named like journals: `GET /api/global-parameters`. The result is empty for users
+ * who may not read global parameters; they cannot write a journal either.
  */
+export const fetchJournalParameters = async (client: HttpClient): Promise<parameters.GlobalParameter[]> =>
+  (await parameters.listGlobalByPrefix(client, journalPrefix).catch(ignoreStatus(401, 403))) ?? []
+
+/** Reads the journals of replacements with `fetchJournalParameters`, sorted by name. */
 export async function readJournals(
   client: HttpClient,
 ): Promise<{journals: StoredJournal[]; unusable: UnusableJournal[]}> {
-  const candidates = (await parameters.listGlobalByPrefix(client, journalPrefix).catch(ignoreStatus(401, 403))) ?? []
+  const candidates = await fetchJournalParameters(client)
   const journals: StoredJournal[] = []
   const unusable: UnusableJournal[] = []
   for (const {name, value} of candidates.sort((a, b) => compareBytes(a.name, b.name))) {

@@ -5,8 +5,8 @@ import {VhostNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {type Json, type JsonObject, omitFields} from '../../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../../lib/redact.js'
-import {fetchJournals, listJournalsIn, unblockUsers} from '../../exports/journals.js'
-import {isVerified} from '../../replace/journal.js'
+import {listJournalsIn, unblockUsers} from '../../exports/journals.js'
+import {fetchJournalParameters, isVerified} from '../../replace/journal.js'
 import {groupByCategory} from '../apply/undo.js'
 import {binding, exchange, kinds, queue, sortByKindAndName, topicPermission, user, vhost} from '../kinds/index.js'
 import {type DefinitionItem, isDefaultValue, isInVhost, itemKeyOf, type Kind, toDefinition} from '../kinds/kind.js'
@@ -42,7 +42,7 @@ export async function dump(client: HttpClient, onlyVhost?: string): Promise<Dump
   const [live, hasTopicPermissions, journals] = await Promise.all([
     fetchLiveState(client, {vhosts: onlyVhost === undefined ? undefined : [onlyVhost], kinds: selectedKinds}),
     nodeSupports(client, 'topicPermissions'),
-    fetchJournals(client),
+    fetchJournalParameters(client),
   ])
   const allItems = live.list()
   const vhosts = allItems.filter(({kind}) => kind === vhost).map(({item}) => String(item.name))
