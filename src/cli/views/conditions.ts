@@ -1,5 +1,7 @@
+import {parseAgeMs, parseDateMs} from '../../lib/dates.js'
 import {isNumber, type Term} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
+import {formatApproximateDuration} from '../../lib/numbers.js'
 import {shellQuote} from '../../lib/shell_quote.js'
 import {toClause} from '../../lib/text.js'
 import {compileFilterPattern} from '../../model/byte_pattern.js'
@@ -47,10 +49,12 @@ function splitCondition(text: string, columns: Columns<never>): {column: string;
 function parseCondition(text: string, columns: Columns<never>): Condition {
   const {column, operator, operand} = splitCondition(text, columns)
   if (operator === '~') return createPatternCondition(column, operand)
+  const ageMs = columns[column]?.displayFormat === 'time' ? parseAgeOperand(text, operator, operand) : undefined
+  if (ageMs !== undefined) return createAgeCondition({column, operator, operand}, ageMs)
   const number = parseQuantity(operand)
-  if (/[<>]/.test(operator) && number === undefined)
-    throw new UsageError(`${text}: '${operand}' is not a number, size or date`)
-  const findViolation = operator === '=' || operator === '!=' ? findEqualityViolation : findRangeViolation
+  const isRange = /[<>]/.test(operator)
+  if (isRange && number === undefined) throw new UsageError(`${text}: '${operand}' is not a number, size or date`)
+  const findViolation = isRange ? findRangeViolation : findEqualityViolation
   return {
     column,
     isNumeric: number !== undefined,
@@ -59,6 +63,30 @@ function parseCondition(text: string, columns: Columns<never>): Condition {
     findViolation(value) {
       if (value === null) return describeUnknownValue(column)
       return findViolation({column, operator, operand, number, value, text: formatCell(value)})
+    },
+  }
+}
+
+/** Checks the operand of a time column, and returns it in milliseconds if it is an age. @throws UsageError */
+function parseAgeOperand(text: string, operator: string, operand: string): number | undefined {
+  const ageMs = parseAgeMs(operand)
+  if (ageMs === undefined && parseDateMs(operand) === undefined && !/^\d+$/.test(operand))
+    throw new UsageError(`${text}: '${operand}' is not a date, or an age such as 90s, 15m, 2h or 7d`)
+  if (!/[<>]/.test(operator) && !/^\d+$|:/.test(operand))
+    throw new UsageError(`${text} names a single instant: compare with < or >`)
+  return ageMs
+}
+
+/** Compares how long ago a time was, so `>2h` selects what is older. */
+function createAgeCondition(parts: Pick<CellTest, 'column' | 'operator' | 'operand'>, ageMs: number): Condition {
+  return {
+    column: parts.column,
+    isNumeric: false,
+    findViolation(value) {
+      if (!isNumber(value)) return describeUnknownValue(parts.column)
+      const age = Date.now() - Number(formatCell(value))
+      const text = `${formatApproximateDuration(age)} ago`
+      return findRangeViolation({...parts, number: ageMs, value: age, text})
     },
   }
 }
@@ -112,7 +140,8 @@ function findEqualityViolation({column, operator, operand, number, value, text}:
 }
 
 function findRangeViolation({column, operator, operand, number = 0, value, text}: CellTest): string | undefined {
-  const actual = isNumber(value) ? Number(text) : parseDateMs(text)
+  // Clients write many numbers as strings, such as the expiration of a message.
+  const actual = isNumber(value) || /^-?\d+(\.\d+)?$/.test(text) ? Number(formatCell(value)) : parseDateMs(text)
   if (actual === undefined) return `${column} is ${text}, which is not a number`
   const isLess = actual < number
   const isGreater = actual > number
@@ -132,13 +161,6 @@ function parseQuantity(text: string): number | undefined {
   if (number === undefined) return parseDateMs(text)
   const multiplier = unit === '' ? 1 : getUnitBytes(unit)
   return multiplier === undefined ? undefined : Number(number) * multiplier
-}
-
-/** Parses a date with an optional time, by default in the local time zone. Returns milliseconds since the epoch. */
-function parseDateMs(text: string): number | undefined {
-  if (!/^\d{4}-\d\d-\d\d/.test(text)) return undefined
-  const time = Date.parse(text.length === 10 ? `${text} 00:00` : text)
-  return Number.isNaN(time) ? undefined : time
 }
 
 /** Whether a condition accepts a count of 0 but not of 1, as `messages=0` and `consumers<1` do. */
