@@ -1,9 +1,11 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
 import {declareLinkExits, declareLinkFlags, shovelSettings, toShovelValue, validateShovel} from '../cli/flags/links.js'
+import {offsetFlag} from '../cli/flags/stream_offset.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {declareLink} from '../operations/links/declare.js'
 import {shovel} from '../operations/links/shovel.js'
+import {startAtOffset} from '../operations/links/stream_source.js'
 
 export default class DeclareShovel extends ActionCommand<typeof DeclareShovel> {
   static override isExtension = true
@@ -22,7 +24,17 @@ export default class DeclareShovel extends ActionCommand<typeof DeclareShovel> {
     'the policymaker tag and access to the virtual host; from RabbitMQ 4.3.8 and 4.4.1, the administrator tag unless both URIs have a host or a password'
   static override verifyWith = 'shovel_status'
   static override args = {name: Args.string({required: true, description: 'Name of the shovel'})}
-  static override flags = {...vhost, ...shovelSettings, ...declareLinkFlags, ...timeout}
+  static override flags = {
+    ...vhost,
+    ...shovelSettings,
+    offset: offsetFlag({
+      dependsOn: ['src-queue'],
+      summary:
+        "For a stream: start at 'first', an offset, a time, or an age such as 2h. A restart replays from there (default: only new messages)",
+    }),
+    ...declareLinkFlags,
+    ...timeout,
+  }
   static override exits = declareLinkExits
 
   protected override validate() {
@@ -40,6 +52,10 @@ export default class DeclareShovel extends ActionCommand<typeof DeclareShovel> {
   protected override async perform() {
     const {client, flags} = this
     const value = toShovelValue(this.context.env, flags)
-    return declareLink(client, shovel, {vhost: flags.vhost, name: this.args.name, value}, flags)
+    const options = {offset: flags.offset, shutdown: this.context.shutdown, isDryRun: this.isDryRun || flags['dry-run']}
+    const {link, caveat} = await startAtOffset(client, {vhost: flags.vhost, name: this.args.name, value}, options)
+    const outcome = await declareLink(client, shovel, link, flags)
+    if (caveat) this.warn(caveat)
+    return outcome
   }
 }

@@ -2,9 +2,10 @@ import * as Args from '@oclif/core/args'
 import {printOutcome} from '../cli/base/action.js'
 import {MultiStepCommand} from '../cli/base/multi_step.js'
 import {isRegularFile, publishFlags, readInputMessages} from '../cli/flags/published_messages.js'
+import {MessageQuery} from '../cli/views/message_query.js'
 import {findDownReceiver, type Message} from '../client/api/messages/index.js'
 import {AlreadyReported, exitCodes, ToolError, UsageError} from '../lib/errors.js'
-import {formatList} from '../lib/text.js'
+import {formatList, pluralize} from '../lib/text.js'
 import {QueueUnavailable} from '../model/queue_counts.js'
 import {Publications} from '../operations/messages/backup/publications.js'
 import {MessageRestorer} from '../operations/messages/backup/restore.js'
@@ -18,6 +19,7 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
     '<%= config.bin %> <%= command.id %> --vhost orders --exchange events --routing-key invoice.created \'{"id": 7}\'',
     '<%= config.bin %> <%= command.id %> --routing-key clicks --each-line --file access.log',
     '<%= config.bin %> <%= command.id %> --vhost orders --from backup.jsonl',
+    '<%= config.bin %> <%= command.id %> --from failed.jsonl --where origin=invoices --to-queue invoices --rate 50',
   ]
   static override section = 'Messages'
   static override guides = ['publishers']
@@ -36,6 +38,8 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
   /** The number of messages in the file that --from names. `undefined` for a pipe, which cannot be counted in advance. */
   #total: number | undefined
   #unroutableCount = 0
+  #skippedCount = 0
+  #query!: MessageQuery
   readonly #omittedHeaders = new Set<string>()
   #restoresFromPipe = false
 
@@ -46,6 +50,9 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
     if (sources.length > 1) throw new UsageError('specify exactly one of <payload>, --file and --from')
     if (flags.from === undefined && !flags.exchange && flags['routing-key'] === undefined)
       throw new UsageError('the default exchange requires a queue name: set --routing-key or --exchange')
+    if (flags.rate !== undefined && flags.from === undefined && !flags['each-line'])
+      throw new UsageError('--rate needs several messages: add --from or --each-line')
+    this.#query = new MessageQuery(flags)
   }
 
   protected override get limits() {
@@ -89,9 +96,9 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
   }
 
   protected async perform() {
-    const {vhost, concurrency = 1} = this.flags
+    const {vhost, concurrency = 1, rate} = this.flags
     const restorer = new MessageRestorer(this.client, vhost, this.flags['allow-data-loss'], !this.#restoresFromPipe)
-    const publications = new Publications(concurrency)
+    const publications = new Publications(concurrency, rate)
     this.#publications = publications
     let interruption: Promise<void> | undefined
     const removeHook = this.context.shutdown.addHook(() => {
@@ -109,6 +116,8 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
     this.#assertAllPublished(publications)
     this.#assertAllRouted(publications)
     this.#assertUnaltered(publications)
+    if (this.#query.isSearch)
+      return `${pluralize(publications.count, 'message')} published, ${pluralize(this.#skippedCount, 'line')} skipped`
     return publications.count === 1 ? 'Message published' : `${publications.count} messages published`
   }
 
@@ -117,7 +126,10 @@ export default class PublishMessage extends MultiStepCommand<typeof PublishMessa
   }
 
   async #publishAll(publications: Publications, restorer: MessageRestorer): Promise<void> {
-    for await (const input of readInputMessages(this.client, this.io, this.args.payload, this.flags)) {
+    await this.#query.load(this.client, this.flags.vhost)
+    const options = {...this.flags, query: this.#query, onSkipped: () => this.#skippedCount++}
+    for await (const input of readInputMessages(this.client, this.io, this.args.payload, options)) {
+      await publications.pace()
       const {queue, line, total, omittedHeaders = [], ...message} = input
       this.#total = total
       for (const name of omittedHeaders) this.#omittedHeaders.add(name)

@@ -46,10 +46,11 @@ export const mapInOrder = <T, U>(items: Iterable<T>, read: (item: T) => Promise<
  *
  * @throws the earliest error, after all promises have settled
  */
-export async function awaitAll(writes: readonly Promise<unknown>[]): Promise<void> {
+export async function awaitAll<T extends readonly Promise<unknown>[] | []>(writes: T) {
   const errors: unknown[] = []
   await Promise.all(writes.map((write) => write.catch((error) => errors.push(error))))
   if (errors.length > 0) throw errors[0]
+  return Promise.all(writes)
 }
 
 /** Marks a promise as handled, so that it can be awaited later. Its error is ignored if it never is. */

@@ -134,7 +134,7 @@ export const features = {
   },
   streams: {description: 'streams', since: '3.9', endpoint: /^\/api\/stream\//, source: 'release notes of 3.9.0'},
   shovelConsumerArguments: {
-    description: 'consumer priorities for shovels',
+    description: 'consumer priorities and stream offsets for shovels',
     since: '3.9',
     source: 'rabbit_shovel_parameters.erl',
   },

@@ -43,9 +43,12 @@ export const markerName = `${migrationPrefix}marker`
 /** The name prefix of the queue of `trace_tail`, which expires by itself. */
 export const tapPrefix = `${prefix}trace-`
 
+/** The name prefix of the objects through which `get_messages` reads a stream. */
+export const streamCopyPrefix = `${prefix}read-`
+
 /** Whether a name is that of one of rmqctl's own objects, which do not belong in a definitions file. */
 export const isRmqctlObject = (name: string): boolean =>
-  isTemporary(name) || name.startsWith(migrationPrefix) || name.startsWith(tapPrefix)
+  isTemporary(name) || [migrationPrefix, tapPrefix, streamCopyPrefix].some((each) => name.startsWith(each))
 
 /** Generates a name such as `rmqctl-move-mjhx0k2a-9f31c2d4`, whose base-36 timestamp tells a later command its age. */
 export const generateTemporaryName = (purpose: string): string =>
@@ -83,5 +86,6 @@ export function isAbandoned(name: string, purpose: string): boolean {
 /** Whether a running command may still need a temporary object, as it may unless the timestamp in its name is old. */
 export function mayBeInUse(name: string): boolean {
   const [, purpose] = /^rmqctl-([a-z]+)-/.exec(name) ?? []
-  return name.startsWith(tapPrefix) || (purpose !== undefined && isTemporary(name) && !isAbandoned(name, purpose))
+  if (purpose === undefined) return false
+  return name.startsWith(tapPrefix) || ((isTemporary(name) || purpose === 'read') && !isAbandoned(name, purpose))
 }

@@ -19,7 +19,8 @@ import {mapConcurrently} from '../../lib/parallel.js'
 import {pluralize} from '../../lib/text.js'
 import {inputLimits, NotText, openInput, readBytes, readPayloadLines, readTextLines} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
-import {timeout, vhost} from '../parser/flags.js'
+import {repeatable, timeout, vhost} from '../parser/flags.js'
+import type {MessageQuery} from '../views/message_query.js'
 import {pairsFlag, parsePairs} from './pairs.js'
 
 export const publishFlags = {
@@ -44,6 +45,17 @@ export const publishFlags = {
     helpValue: '<queue>',
     summary: 'With --from: restore to this queue instead of the one that was backed up, and keep the routing keys',
   }),
+  where: repeatable({
+    dependsOn: ['from'],
+    helpValue: '<condition>',
+    summary: 'With --from: publish only the messages that match, as for get_messages --where; can be repeated',
+  }),
+  'skip-matches': Flags.boolean({dependsOn: ['where'], summary: 'Publish exactly those that --where does not select'}),
+  rate: Flags.integer({
+    min: 1,
+    helpValue: '<messages>',
+    summary: 'With --from or --each-line: publish at most this many messages a second',
+  }),
   concurrency: Flags.integer({
     min: 1,
     max: 100,
@@ -57,7 +69,13 @@ export const publishFlags = {
   ...timeout,
 }
 
-type PublishFlags = InferredFlags<typeof publishFlags> & {vhost: string}
+type PublishFlags = InferredFlags<typeof publishFlags> & {
+  vhost: string
+  /** The parsed --where, with its topology loaded. */
+  query: MessageQuery
+  /** Is called for each message of --from that is not selected. */
+  onSkipped?: (() => void) | undefined
+}
 
 /**
  * A message to publish. With --from, `queue` is the queue to restore it to, unless --exchange or --routing-key is
@@ -132,7 +150,7 @@ async function* readBackup(
 async function checkFile(client: HttpClient, io: Io, file: string, flags: PublishFlags): Promise<number> {
   let count = 0
   const names = new Set<string>()
-  for await (const {queue} of readRecords(client, io, file, flags)) {
+  for await (const {queue} of readRecords(client, io, file, {...flags, onSkipped: undefined})) {
     count++
     if (queue !== undefined) names.add(queue)
   }
@@ -156,10 +174,9 @@ async function* readRecords(
       for (const text of lines.split('\r')) {
         lineNumber++
         if (text.trim() === '') continue
-        const message = await parseRecord(text, lineNumber, flags)
-        const invalidPart = await describeInvalid(client, message)
-        if (invalidPart) throw createLineError(lineNumber, `has ${invalidPart}`)
-        yield {...message, line: lineNumber}
+        const saved = parseSavedMessage(text, lineNumber)
+        if (flags.query.includes(saved) === Boolean(flags['skip-matches'])) flags.onSkipped?.()
+        else yield await toInputMessage(client, saved, lineNumber, flags)
       }
   } catch (error) {
     if (!(error instanceof NotText)) throw error
@@ -203,8 +220,12 @@ function describeMalformed(record: JsonObject): string | undefined {
   return isTable(properties ?? {}) ? undefined : 'properties that are not an object'
 }
 
-async function parseRecord(text: string, line: number, flags: PublishFlags): Promise<InputMessage> {
-  const message = parseSavedMessage(text, line)
+async function toInputMessage(
+  client: HttpClient,
+  message: ReceivedMessage,
+  line: number,
+  flags: PublishFlags,
+): Promise<InputMessage> {
   const {headers, ...saved} = (isObject(message.properties) ? message.properties : {}) as MessageProperties
   const properties = flags.transient ? omitFields(saved, ['delivery_mode']) : saved
   const originalHeaders = omitDeliveryCounts(headers)
@@ -218,7 +239,8 @@ async function parseRecord(text: string, line: number, flags: PublishFlags): Pro
   const mergedHeaders: JsonObject = {...omitUnpublishable(originalHeaders), ...overrides.headers}
   const {exchange, 'routing-key': key} = flags
   const isRedirected = exchange !== undefined || key !== undefined
-  return {
+  const input = {
+    line,
     exchange: exchange ?? (key === undefined ? (message.exchange ?? '') : ''),
     routing_key: key ?? message.routing_key ?? '',
     payload: message.payload,
@@ -227,6 +249,9 @@ async function parseRecord(text: string, line: number, flags: PublishFlags): Pro
     ...(!isRedirected && {queue: flags['to-queue'] ?? message.queue}),
     omittedHeaders: listUnpublishableHeaders(originalHeaders),
   }
+  const invalidPart = await describeInvalid(client, input)
+  if (invalidPart) throw createLineError(line, `has ${invalidPart}`)
+  return input
 }
 
 const createLineError = (line: number, reason: string) =>

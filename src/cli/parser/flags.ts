@@ -3,7 +3,7 @@ import type {ArgInput, FlagInput} from '@oclif/core/interfaces'
 import {mapValues} from '../../lib/collections.js'
 
 /** Defines a flag that may be repeated, with one value each time. */
-export const repeatable = (options: {helpValue: string; summary: string; exclusive?: string[]}) =>
+export const repeatable = (options: {helpValue: string; summary: string; exclusive?: string[]; dependsOn?: string[]}) =>
   Flags.string({multiple: true, multipleNonGreedy: true, ...options})
 
 /** Marks flags that the same command of RabbitMQ's CLI tools lacks. They are not available in compatibility mode. */

@@ -12,6 +12,7 @@ import {getUnitBytes} from './units.js'
 /** A condition on a column, such as `messages<=1000`. */
 export interface Condition {
   column: string
+  operator: string
   /** Whether the condition compares its column with a number, as `messages<=1000` does. */
   isNumeric: boolean
   /** The bounds that `>=`, `<=` and `=` set. `<` and `>` set neither. */
@@ -46,17 +47,19 @@ function splitCondition(text: string, columns: Columns<never>): {column: string;
   return {column, operator, operand}
 }
 
-function parseCondition(text: string, columns: Columns<never>): Condition {
+/** Parses a condition. @param now the time from which an age is measured; by default that of each test. @throws UsageError */
+export function parseCondition(text: string, columns: Columns<never>, now?: number): Condition {
   const {column, operator, operand} = splitCondition(text, columns)
   if (operator === '~') return createPatternCondition(column, operand)
   const ageMs = columns[column]?.displayFormat === 'time' ? parseAgeOperand(text, operator, operand) : undefined
-  if (ageMs !== undefined) return createAgeCondition({column, operator, operand}, ageMs)
+  if (ageMs !== undefined) return createAgeCondition({column, operator, operand}, ageMs, now)
   const number = parseQuantity(operand)
   const isRange = /[<>]/.test(operator)
   if (isRange && number === undefined) throw new UsageError(`${text}: '${operand}' is not a number, size or date`)
   const findViolation = isRange ? findRangeViolation : findEqualityViolation
   return {
     column,
+    operator,
     isNumeric: number !== undefined,
     min: operator === '>=' || operator === '=' ? number : undefined,
     max: operator === '<=' || operator === '=' ? number : undefined,
@@ -78,13 +81,18 @@ function parseAgeOperand(text: string, operator: string, operand: string): numbe
 }
 
 /** Compares how long ago a time was, so `>2h` selects what is older. */
-function createAgeCondition(parts: Pick<CellTest, 'column' | 'operator' | 'operand'>, ageMs: number): Condition {
+function createAgeCondition(
+  parts: Pick<CellTest, 'column' | 'operator' | 'operand'>,
+  ageMs: number,
+  now?: number,
+): Condition {
   return {
     column: parts.column,
+    operator: parts.operator,
     isNumeric: false,
     findViolation(value) {
       if (!isNumber(value)) return describeUnknownValue(parts.column)
-      const age = Date.now() - Number(formatCell(value))
+      const age = (now ?? Date.now()) - Number(formatCell(value))
       const text = `${formatApproximateDuration(age)} ago`
       return findRangeViolation({...parts, number: ageMs, value: age, text})
     },
@@ -98,6 +106,7 @@ function createPatternCondition(column: string, pattern: string): Condition {
   const matches = compilePattern(pattern)
   return {
     column,
+    operator: '~',
     isNumeric: false,
     findViolation(value) {
       if (value === null) return pattern === emptyValuePattern ? undefined : describeUnknownValue(column)

@@ -1,4 +1,4 @@
-import type {ReceivedMessage} from '../../client/api/messages/index.js'
+import type {ShownMessage} from '../../client/api/messages/index.js'
 import type {BackupFile} from '../../operations/messages/backup/backup_file.js'
 import {fromJson} from '../../output/columns.js'
 import type {Io} from '../../output/io.js'
@@ -6,7 +6,8 @@ import type {Printer} from '../../output/printer.js'
 import {concatPayloads, formatMessage, toMessageRow} from './messages.js'
 
 interface OutputFlags {
-  count: number
+  /** Whether one message at most is wanted. */
+  isSingle: boolean
   raw: boolean
   formatter?: string | undefined
   'output-file'?: string | undefined
@@ -25,9 +26,14 @@ export class MessageOutput {
     readonly printer: Printer,
     readonly flags: OutputFlags,
   ) {
-    if (flags['output-file'] !== undefined) this.format = 'json_stream'
+    if (this.isFile) this.format = 'json_stream'
     else if (flags.raw) this.format = 'raw'
     else this.format = flags.formatter === undefined && io.stdout.isTTY ? 'text' : printer.formatterName
+  }
+
+  /** Whether --output-file is given. A dry run creates no `file`. */
+  get isFile(): boolean {
+    return this.flags['output-file'] !== undefined
   }
 
   /** Whether the format lets messages be printed batch by batch, unlike a single JSON document. */
@@ -35,12 +41,12 @@ export class MessageOutput {
     return ['raw', 'text', 'table', 'json_stream'].includes(this.format)
   }
 
-  async print(queue: string, received: readonly ReceivedMessage[]): Promise<void> {
+  async print(queue: string, received: readonly ShownMessage[]): Promise<void> {
     const {io, printer, file, format} = this
     const isContinued = this.count > 0
     if (file) await file.append(received)
     // The `read` of a shell discards a last line that has no newline.
-    else if (format === 'raw') io.printBytes(concatPayloads(received, this.flags.count > 1 ? '\n' : ''))
+    else if (format === 'raw') io.printBytes(concatPayloads(received, this.flags.isSingle ? '' : '\n'))
     else if (format === 'text' && received.length === 0) io.print(`No messages are ready in '${queue}'.\n`)
     else if (format === 'text') io.print((isContinued ? '\n' : '') + received.map(formatMessage).join('\n'))
     else if (printer.isObjectFormat) await printer.printValue(fromJson(received))

@@ -1,4 +1,4 @@
-import type {ReceivedMessage} from '../../client/api/messages/index.js'
+import type {ReceivedMessage, ShownMessage} from '../../client/api/messages/index.js'
 import {encodePayload} from '../../client/api/messages/index.js'
 import {getProperties} from '../../client/api/messages/losses.js'
 import type {Row} from '../../lib/erlang/term.js'
@@ -13,19 +13,29 @@ import {joinLines} from '../../output/terminal.js'
 import {describeDeaths} from './dead_letter_headers.js'
 
 /** Converts a message to a table row, with the fields that the API returns. */
-export function toMessageRow(message: ReceivedMessage): Row {
+export function toMessageRow(message: ShownMessage): Row {
   const {exchange, routing_key, message_count, payload, payload_bytes, payload_encoding, ...otherFields} = message
-  const fields = {exchange, routing_key, message_count, payload, payload_bytes, payload_encoding, ...otherFields}
+  const offset = 'offset' in message && {offset: message.offset}
+  const fields = {
+    ...offset,
+    exchange,
+    routing_key,
+    message_count,
+    payload,
+    payload_bytes,
+    payload_encoding,
+    ...otherFields,
+  }
   return Object.entries(fields).map(([name, value]) => [name, fromJson(value)])
 }
 
 /** Formats a message in human-readable form: its exchange and routing key, its properties, and its payload. */
-export function formatMessage(message: ReceivedMessage): string {
-  const {exchange, routing_key: key, redelivered} = message
+export function formatMessage(message: ShownMessage): string {
+  const {routing_key: key, redelivered} = message
   const {headers = {}, ...otherProperties} = getProperties(message)
   const {rows: deaths, otherHeaders} = describeDeaths(headers)
   const lines = [
-    ['exchange', exchange === '' ? '(default)' : exchange],
+    'offset' in message ? ['offset', `${message.offset}`] : ['exchange', message.exchange || '(default)'],
     ['routing key', key],
     ...(redelivered ? [['redelivered', 'yes']] : []),
     ...Object.entries(otherProperties).map(([name, value]) => [name, formatPropertyValue(value)]),
@@ -42,7 +52,7 @@ export function formatMessage(message: ReceivedMessage): string {
 const formatPropertyValue = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))
 
 /** Joins the raw payloads, each followed by the terminator. */
-export const concatPayloads = (messages: readonly ReceivedMessage[], terminator: string): Buffer =>
+export const concatPayloads = (messages: readonly ShownMessage[], terminator: string): Buffer =>
   Buffer.concat(
     messages.flatMap(({payload, payload_encoding: encoding}) => [
       Buffer.from(payload, encoding === 'base64' ? 'base64' : 'utf8'),
@@ -51,7 +61,7 @@ export const concatPayloads = (messages: readonly ReceivedMessage[], terminator:
   )
 
 /** Shortens a payload to a number of bytes, as the broker does. */
-export const truncatePayload = (message: ReceivedMessage, bytes: number): ReceivedMessage => ({
+export const truncatePayload = (message: ShownMessage, bytes: number): ShownMessage => ({
   ...message,
   ...encodePayload(concatPayloads([message], '').subarray(0, bytes)),
 })

@@ -1,13 +1,16 @@
-import type {ReceivedMessage} from '../../client/api/messages/index.js'
+import type {ShownMessage} from '../../client/api/messages/index.js'
 import {getProperties} from '../../client/api/messages/losses.js'
-import {groupValues} from '../../lib/collections.js'
+import {type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import {readDeaths} from '../../model/deaths.js'
 import {readOriginalKey} from './move/original_keys.js'
 import type {Origins} from './move/origins.js'
 
 const exceptionHeaders = ['NServiceBus.ExceptionInfo.ExceptionType', 'MT-Fault-ExceptionType']
 
-function classify(message: ReceivedMessage, origins: Origins) {
+export type Traits = ReturnType<typeof classify>
+
+/** Finds the origin of a message, why and when it has failed there, and its original routing key. */
+export function classify(message: ShownMessage, origins: Origins) {
   const {headers = {}} = getProperties(message)
   const found = origins.find(headers)
   const deaths = readDeaths(headers)
@@ -16,27 +19,44 @@ function classify(message: ReceivedMessage, origins: Origins) {
   const death = isDeadLetter ? (deaths.find(({queue}) => queue === found?.queue) ?? deaths[0]) : undefined
   const origin = found?.queue ?? death?.queue ?? null
   const exception = exceptionHeaders.map((name) => headers[name]).find((value) => typeof value === 'string')
-  const traits = {
+  return {
     origin,
     requeueable: found?.queue !== undefined,
     reason: death?.reason ?? exception ?? null,
     routing_key: origin === null ? message.routing_key : readOriginalKey(message, origin),
+    diedAtMs: death && death.time * 1000,
   }
-  return {traits, time: death?.time}
 }
 
-/**
- * Counts messages by origin, reason and original routing key, the largest group first. `oldest` and `newest` are the ISO 8601
- * times of dead-lettering. What no header tells is `null`.
- */
-export function groupMessages(messages: readonly ReceivedMessage[], origins: Origins) {
-  const toDate = (seconds?: number) =>
-    seconds === undefined ? null : new Date(seconds * 1000).toISOString().replace('.000', '')
-  const classified = messages.map((message) => classify(message, origins))
-  return groupValues(classified, ({traits}) => JSON.stringify(traits))
-    .sort((a, b) => b.length - a.length)
-    .map((group) => {
-      const times = group.flatMap(({time}) => time ?? []).sort((a, b) => a - b)
-      return {messages: group.length, ...group[0].traits, oldest: toDate(times[0]), newest: toDate(times.at(-1))}
-    })
+/** Formats a time in milliseconds as ISO 8601, in UTC. */
+export const toIsoTime = (ms: number): string | null => new Date(ms).toJSON()?.replace('.000', '') ?? null
+
+/** `oldest` and `newest` are the times of dead-lettering. What no header tells is `null`. */
+export type Group = JsonObject & {messages: number; oldest: string | null; newest: string | null}
+
+/** Counts messages by what they have in common, without keeping them. */
+export class MessageGroups {
+  readonly #groups = new Map<string, {group: JsonObject; messages: number; oldest: number; newest: number}>()
+
+  add(classified: readonly {group: JsonObject; diedAtMs: number | undefined}[]): void {
+    for (const {group, diedAtMs} of classified) {
+      const empty = {group, messages: 0, oldest: Number.POSITIVE_INFINITY, newest: Number.NEGATIVE_INFINITY}
+      const totals = this.#groups.getOrInsert(toCanonicalJson(group), empty)
+      totals.messages++
+      totals.oldest = Math.min(totals.oldest, diedAtMs ?? totals.oldest)
+      totals.newest = Math.max(totals.newest, diedAtMs ?? totals.newest)
+    }
+  }
+
+  /** Lists the groups, the largest first. */
+  list(): Group[] {
+    return [...this.#groups.values()]
+      .sort((a, b) => b.messages - a.messages)
+      .map(({group, messages, oldest, newest}) => ({
+        messages,
+        ...group,
+        oldest: toIsoTime(oldest),
+        newest: toIsoTime(newest),
+      }))
+  }
 }

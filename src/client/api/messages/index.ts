@@ -47,6 +47,11 @@ export type ReceivedMessage = Message & {
   queue: string
 }
 
+/** A message of a stream. The shovel that copies it replaces its exchange, which is therefore unknown. */
+export type StreamMessage = Omit<ReceivedMessage, 'exchange'> & {offset: number; exchange: null}
+
+export type ShownMessage = ReceivedMessage | StreamMessage
+
 /**
  * Publishes a message and waits for the broker's confirmation: `POST /api/exchanges/{vhost}/{name}/publish`.
  * The request is not retried if its response is lost.

@@ -1,7 +1,7 @@
 import {closeSync, fsyncSync, ftruncateSync, lstatSync, openSync, rmSync, writeFileSync} from 'node:fs'
 import {dirname} from 'node:path'
 
-import type {ReceivedMessage} from '../../../client/api/messages/index.js'
+import type {ShownMessage} from '../../../client/api/messages/index.js'
 import {ToolError} from '../../../lib/errors.js'
 import {stringify} from '../../../lib/json.js'
 import {syncDirectory} from '../../../output/files.js'
@@ -54,7 +54,7 @@ export class BackupFile {
    *
    * @throws BackupFileError; the file is then truncated to its size before the call, if possible
    */
-  async append(messages: readonly ReceivedMessage[]): Promise<void> {
+  async append(messages: readonly ShownMessage[]): Promise<void> {
     if (this.count === 0) await syncDirectory(dirname(this.path))
     const lines = await Promise.all(messages.map(stringify))
     const bytes = Buffer.concat(lines.map((line) => Buffer.from(`${line}\n`)))

@@ -6,6 +6,7 @@ import {pluralize} from '../../../lib/text.js'
 import type {Queue} from '../../../model/queue.js'
 import type {Context} from '../../../output/context.js'
 import {countHeld, fetchDepth} from '../../state/counts.js'
+import {countWithheld} from '../../state/delayed_messages.js'
 import {describeDisorder, maxRotatedCount, OrderedPeek} from '../ordered_peek.js'
 import {awaitingRequeues, costsAttempts, countRequeues, findPeekDelay, type Peek, type PeekPlan} from '../peek.js'
 import {createLossError, returnExceeded} from './exceeded_messages.js'
@@ -19,16 +20,18 @@ interface LookOptions {
   /** The broker may then shorten the payloads to this many bytes. */
   truncate: number | undefined
   isLossAllowed: boolean
-  /** Whether the user will not see the messages, and so has not chosen to spend their attempts. */
-  isSummary: boolean
+  /** Set if the user will not see all messages, and so has not chosen to spend their attempts. */
+  survey: 'summary' | 'search' | undefined
 }
 
-interface Look {
+export interface Look {
   received: messages.ReceivedMessage[]
   /** Every fetch that has counted toward the delivery limit of a message that is still in the queue. */
   counted: messages.ReceivedMessage[]
   /** How many messages have exceeded the delivery limit, and have not returned to the queue exactly. */
   lostCount: number
+  /** How many messages consumers hold, or the queue delays, by its statistics. */
+  hiddenCount: number
 }
 
 /** A classic queue requeues this many messages before another command can start. */
@@ -37,10 +40,10 @@ const quickRequeueCount = 100
 /**
  * Fetches the first messages of a queue, and leaves it with the same messages in the same order if it can.
  *
- * @throws ToolError (2) for a summary, if its first fetches find a message that has used half of its delivery limit
+ * @throws ToolError (2) for a survey, if its first fetches find a message that has used half of its delivery limit
  */
 export async function lookAtMessages(client: HttpClient, {io, shutdown}: Context, options: LookOptions): Promise<Look> {
-  const {queue, plan, peek, count, isLossAllowed} = options
+  const {queue, plan, peek, count, isLossAllowed, survey} = options
   // The response may be the only copy of a message that is at the delivery limit.
   const truncate = plan.risk ? undefined : options.truncate
   // Delayed messages do not come round again, and the rotation of a whole queue may be what the user wants to avoid.
@@ -62,10 +65,10 @@ export async function lookAtMessages(client: HttpClient, {io, shutdown}: Context
   }
   let obstacle: string | undefined
   const run = async () => {
-    const isProbed = options.isSummary && costsAttempts(plan) && !isLossAllowed
+    const isProbed = survey && costsAttempts(plan) && !isLossAllowed
     const probe = isProbed ? await OrderedPeek.run(1, peekOptions) : undefined
     if (lostCount > 0) throw createLossError(queue.name, lostCount)
-    if (probe) assertAttemptsLeft(queue.name, plan, probe)
+    if (probe) assertAttemptsLeft(options, probe)
     const look = probe?.covers(count) ? probe : await OrderedPeek.run(count, peekOptions)
     obstacle = probe?.obstacle ?? look.obstacle
     return look
@@ -81,14 +84,16 @@ export async function lookAtMessages(client: HttpClient, {io, shutdown}: Context
     client.warn(
       `consumers hold ${pluralize(heldCount, 'message')} of '${queue.name}', which a look cannot see until they stop.`,
     )
-  return {received: look.selectFirst(count), counted: [...counted], lostCount}
+  const hiddenCount = heldCount + (reported && queue.type === 'quorum' ? Math.max(0, countWithheld(reported)) : 0)
+  return {received: look.selectFirst(count), counted: [...counted], lostCount, hiddenCount}
 }
 
-function assertAttemptsLeft(name: string, {limit}: PeekPlan, probe: OrderedPeek): void {
+function assertAttemptsLeft({queue: {name}, plan: {limit}, survey}: LookOptions, probe: OrderedPeek): void {
   const requeues = maxOf([0, ...probe.head.map((message) => countRequeues(message) + 1)])
   if (requeues < limit / 2) return
+  const [verb, participle] = survey === 'summary' ? ['summarise', 'summarised'] : ['search', 'searched']
   throw createRefusal(
-    `a summary counts towards the delivery limit of '${name}', and one of its messages has used ${requeues} of ${limit} requeues. Move all messages to a classic queue with move_messages, and summarise that.`,
-    'nothing was summarised',
+    `a ${survey} counts towards the delivery limit of '${name}', and one of its messages has used ${requeues} of ${limit} requeues. Move all messages to a classic queue with move_messages, and ${verb} that.`,
+    `nothing was ${participle}`,
   )
 }

@@ -1,4 +1,4 @@
-import {clock} from '../../../lib/clock.js'
+import {clock, sleepUntil} from '../../../lib/clock.js'
 import {UnknownOutcome} from '../../../lib/errors.js'
 import {formatApproximateDuration} from '../../../lib/numbers.js'
 import {pluralize} from '../../../lib/text.js'
@@ -8,6 +8,8 @@ const minSampleMs = 2000
 
 /** How long an interrupted command waits for the messages in flight. */
 const gracePeriodMs = 3000
+
+const maxCatchUpMs = 100
 
 /** Publishes messages with limited concurrency. If they come from a file, it tracks which lines have been published. */
 export class Publications {
@@ -22,9 +24,20 @@ export class Publications {
   #lastLine = 0
   #isInterrupted = false
   #startedAt: number | undefined
+  readonly #intervalMs: number
+  #dueAt: number | undefined
 
-  constructor(limit: number) {
+  /** @param rate the most messages a second, for `pace` */
+  constructor(limit: number, rate = Number.POSITIVE_INFINITY) {
     this.#limit = limit
+    this.#intervalMs = 1000 / rate
+  }
+
+  /** Waits until the next message is due. No burst makes up for a pause, beyond the jitter of timers and requests. */
+  async pace(): Promise<void> {
+    const dueAt = Math.max(this.#dueAt ?? clock.now(), clock.now() - maxCatchUpMs)
+    this.#dueAt = dueAt + this.#intervalMs
+    await sleepUntil(dueAt)
   }
 
   /** Whether `add` starts no more messages, after an error or an interruption. */

@@ -1,44 +1,47 @@
 import {describeCutOff} from '../../../client/api/messages/fetch_limits.js'
-import type {ReceivedMessage} from '../../../client/api/messages/index.js'
+import type {ReceivedMessage, ShownMessage} from '../../../client/api/messages/index.js'
 import {findRestoreBlocker} from '../../../client/api/messages/losses.js'
 import {nodeSupports} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {formatCount} from '../../../lib/numbers.js'
 import {pluralize} from '../../../lib/text.js'
+import type {Queue} from '../../../model/queue.js'
 import {describeAmqp10Loss, hasAmqp10Clients} from '../../state/amqp10.js'
 import {fetchFreshDepth, type QueueDepth, type ResourceRef} from '../../state/counts.js'
 import {countWithheld, describeDelayed} from '../../state/delayed_messages.js'
 
-/**
- * Checks that the file at `path`, whose messages are still in their queue, can restore them.
- *
- * @throws ToolError (3) if a backup with --remove would have stopped
- */
-export async function assertExactCopy(
-  client: HttpClient,
-  vhost: string,
-  path: string,
-  saved: readonly ReceivedMessage[],
-): Promise<void> {
-  const reason = await findInexactness(client, vhost, saved)
-  if (reason)
-    throw new ToolError(
-      `${path} has ${pluralize(saved.length, 'message')}, but is not an exact copy: ${reason}. The originals are still in the queue, and move_messages keeps them intact.`,
-      'partial',
-    )
-}
+/** Checks that a file, whose messages are still in their queue, can restore them. */
+export class CopyCheck {
+  #count = 0
+  #blocker: string | undefined
 
-async function findInexactness(
-  client: HttpClient,
-  vhost: string,
-  saved: readonly ReceivedMessage[],
-): Promise<string | undefined> {
-  for (const [index, message] of saved.entries()) {
-    const blocker = await findRestoreBlocker(client, message)
-    if (blocker) return `line ${index + 1} could not be restored, because ${blocker}`
+  constructor(
+    readonly client: HttpClient,
+    readonly queue: Queue,
+  ) {}
+
+  async add(saved: readonly ShownMessage[]): Promise<void> {
+    for (const message of saved) {
+      this.#count++
+      const reason =
+        !this.#blocker && (await findRestoreBlocker(this.client, {...message, exchange: message.exchange ?? ''}))
+      if (reason) this.#blocker = `line ${this.#count} could not be restored, because ${reason}`
+    }
   }
-  return saved.length > 0 && (await hasAmqp10Clients(client, vhost)) ? describeAmqp10Loss(vhost) : undefined
+
+  /** @throws ToolError (3) if a backup with --remove would have stopped */
+  async assertExact(path: string): Promise<void> {
+    const {vhost, type} = this.queue
+    const mayBeAmqp10 = !this.#blocker && this.#count > 0 && (await hasAmqp10Clients(this.client, vhost))
+    const reason = mayBeAmqp10 ? describeAmqp10Loss(vhost) : this.#blocker
+    const place = type === 'stream' ? 'stream' : 'queue, and move_messages keeps them intact'
+    if (reason)
+      throw new ToolError(
+        `${path} has ${pluralize(this.#count, 'message')}, but is not an exact copy: ${reason}. The originals are still in the ${place}.`,
+        'partial',
+      )
+  }
 }
 
 /**

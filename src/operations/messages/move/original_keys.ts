@@ -1,4 +1,4 @@
-import type {ReceivedMessage} from '../../../client/api/messages/index.js'
+import type {ShownMessage} from '../../../client/api/messages/index.js'
 import {getProperties} from '../../../client/api/messages/losses.js'
 import {readDeaths} from '../../../model/deaths.js'
 import type {VhostState} from '../../../model/vhost_state.js'
@@ -39,7 +39,7 @@ function listBoundKeys(state: VhostState, queue: string): (string | undefined)[]
 }
 
 /** Spring republishes a failed message itself, and records its key in a header of its own. */
-export function readOriginalKey(message: ReceivedMessage, queue: string): string {
+export function readOriginalKey(message: ShownMessage, queue: string): string {
   const {headers = {}} = getProperties(message)
   const key = headers['x-original-routingKey']
   if (typeof key === 'string') return key

@@ -1,0 +1,127 @@
+import {propertyNames, type ShownMessage} from '../../client/api/messages/index.js'
+import {getProperties} from '../../client/api/messages/losses.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {UsageError} from '../../lib/errors.js'
+import type {Json, JsonObject} from '../../lib/json.js'
+import type {VhostState} from '../../model/vhost_state.js'
+import {Origins} from '../../operations/messages/move/origins.js'
+import {classify, type Traits, toIsoTime} from '../../operations/messages/summary.js'
+import {loadVhost} from '../../operations/state/load.js'
+import {type Columns, column, fromJson, getNestedField} from '../../output/columns.js'
+import {type Condition, parseCondition} from './conditions.js'
+import {concatPayloads} from './messages.js'
+
+type Field = (message: ShownMessage, getTraits: () => Traits) => Json | undefined
+
+/** A timestamp is in seconds, but some clients write milliseconds. */
+const toMs = (timestamp: number): number => (timestamp < 1e11 ? timestamp * 1000 : timestamp)
+
+const fields: Record<string, Field> = {
+  // Text within a binary payload is still found.
+  payload: (message) => concatPayloads([message], '').toString(),
+  payload_bytes: (message) => message.payload_bytes,
+  routing_key: (_, getTraits) => getTraits().routing_key,
+  exchange: (message) => message.exchange,
+  offset: (message) => ('offset' in message ? message.offset : undefined),
+  ...Object.fromEntries(propertyNames.map((name): [string, Field] => [name, (each) => getProperties(each)[name]])),
+  timestamp: (message) => {
+    const {timestamp} = getProperties(message)
+    return typeof timestamp === 'number' ? toMs(timestamp) : undefined
+  },
+  origin: (_, getTraits) => getTraits().origin,
+  reason: (_, getTraits) => getTraits().reason,
+  died_at: (_, getTraits) => getTraits().diedAtMs,
+}
+
+const timeFields = ['timestamp', 'died_at']
+
+/** The fields that depend on the topology of the virtual host. */
+const traitFields = ['routing_key', 'origin', 'reason', 'died_at']
+
+/** The names of the fields, for help and completion. */
+export const messageFields = [...Object.keys(fields), 'headers.NAME']
+
+/** @throws UsageError */
+function getField(name: string): Field {
+  const [, header] = /^headers\.(.+)$/s.exec(name) ?? []
+  if (header !== undefined)
+    return (message) => {
+      const {headers = {}} = getProperties(message)
+      return (Object.hasOwn(headers, header) ? headers[header] : getNestedField(header, headers)) as Json | undefined
+    }
+  if (Object.hasOwn(fields, name)) return fields[name] as Field
+  throw new UsageError(`a message has no field '${name}': use one of ${messageFields.join(', ')}`)
+}
+
+interface QueryFlags {
+  where?: string[] | undefined
+  by?: string[] | undefined
+  summary?: boolean
+}
+
+/** Selects messages by the conditions of --where, and groups them by the fields of --by. */
+export class MessageQuery {
+  readonly conditions: readonly Condition[]
+  readonly by: readonly string[]
+  readonly #fields: ReadonlyMap<string, Field>
+  readonly #originsByQueue = new Map<string, Origins>()
+  readonly #isSummary: boolean
+  #state: VhostState | undefined
+
+  /** @throws UsageError */
+  constructor({where = [], by = [], summary = false}: QueryFlags) {
+    this.by = by.flatMap((text) => text.split(','))
+    const names = [...where.flatMap((text) => /^[\w.-]+/.exec(text) ?? []), ...this.by]
+    this.#fields = new Map(names.map((name) => [name, getField(name)]))
+    const columns: Columns<never> = Object.fromEntries(
+      names.map((name) => [name, {...column([], fromJson), ...(timeFields.includes(name) && {displayFormat: 'time'})}]),
+    )
+    const inMs = where.map((text) =>
+      text.replace(/(?<=^timestamp\s*[!<>=]+\s*)\d+$/, (time) => `${toMs(Number(time))}`),
+    )
+    this.conditions = inMs.map((text) => parseCondition(text, columns, Date.now()))
+    this.#isSummary = summary
+  }
+
+  get isSearch(): boolean {
+    return this.conditions.length > 0
+  }
+
+  /** Whether --where or --by names a field. */
+  uses = (name: string): boolean => this.#fields.has(name)
+
+  /** Reads the topology, if the query depends on it. Call it before `includes` and `classify`. */
+  async load(client: HttpClient, vhost: string): Promise<void> {
+    if (this.#isSummary || traitFields.some(this.uses))
+      this.#state ??= await loadVhost(client, vhost, {queues: 'all', exchanges: 'all'})
+  }
+
+  /** A dead letter has two routing keys: its own, and the original one that a summary shows. `!=` excludes both. */
+  includes(message: ShownMessage): boolean {
+    return this.conditions.every(({column, operator, findViolation}) => {
+      const values = [this.#read(column, message), ...(column === 'routing_key' ? [message.routing_key] : [])]
+      const holds = (value: Json | undefined) => findViolation(fromJson(value)) === undefined
+      return operator === '!=' ? values.every(holds) : values.some(holds)
+    })
+  }
+
+  /** Returns what the messages of a group in a summary have in common, and when this one was dead-lettered. */
+  classify(message: ShownMessage): {group: JsonObject; diedAtMs: number | undefined} {
+    const {diedAtMs, ...traits} = this.#getTraits(message)
+    const read = (name: string) => {
+      const value = this.#read(name, message) ?? null
+      return timeFields.includes(name) && value !== null ? toIsoTime(Number(value)) : value
+    }
+    const group = this.by.length > 0 ? Object.fromEntries(this.by.map((name) => [name, read(name)])) : traits
+    return {group, diedAtMs}
+  }
+
+  #read(name: string, message: ShownMessage): Json | undefined {
+    return this.#fields.get(name)?.(message, () => this.#getTraits(message))
+  }
+
+  #getTraits(message: ShownMessage): Traits {
+    const create = (queue: string) => new Origins(this.#state as VhostState, queue)
+    return classify(message, this.#originsByQueue.getOrInsertComputed(message.queue, create))
+  }
+}
