@@ -172,6 +172,10 @@ describe('get_messages of a stream', {timeout: 180_000}, () => {
 
   it('names the node of a single replica', async () => {
     await prepare(1, {'x-initial-cluster-size': 1})
+    // 3.10.8 reports the members with the statistics.
+    await expect
+      .poll(() => sendRequest(second, 'GET', `/queues/${vhost}/log`), {timeout: 20_000})
+      .toHaveProperty('members')
     expect(await rmqctl('get_messages log')).toMatchObject({
       exitCode: 69,
       stderr: expect.stringContaining(`--url of ${first.node}`),

@@ -132,5 +132,5 @@ class ShovelWatch {
 
 function describeFailure(stream: string, status: shovels.Shovel | undefined): string {
   const reason = status?.reason ?? `its state is ${status?.state ?? 'unknown'}`
-  return `the temporary shovel${status ? ` on ${status.node}` : ''} has stopped copying the messages of '${stream}': ${reason}. The log of the broker says why.`
+  return `the temporary shovel${status ? ` on ${status.node}` : ''} has stopped copying the messages of '${stream}': ${reason}. Check that its node has a running replica of the stream, and see the log of the broker.`
 }

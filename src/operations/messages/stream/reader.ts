@@ -1,4 +1,4 @@
-import {get, type StreamMessage} from '../../../client/api/messages/index.js'
+import {get, type StreamMessage, UnreadableMessages} from '../../../client/api/messages/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {assertAvailable} from '../../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../../client/http/client.js'
@@ -122,7 +122,8 @@ export class StreamReader {
 async function assertMayRead({client, stream}: StreamSource): Promise<void> {
   if (await canCheckPermissions(client, stream.vhost)) return
   await get(client, stream, {count: 1, ackMode: 'keep'}).catch((error) => {
-    if (!(error instanceof ToolError && HttpError.is(error.cause, 400))) throw error
+    // 3.13.7 responds with 500.
+    if (!(error instanceof UnreadableMessages || HttpError.is(error.cause, 400))) throw error
   })
 }
 
