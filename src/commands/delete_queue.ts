@@ -11,8 +11,9 @@ import * as session from '../client/api/session/index.js'
 import {nodeSupports} from '../client/api/versions.js'
 import {DeleteConditionFailed, DeleteConditionIgnored, QueueNotFound} from '../client/broker_errors.js'
 import type {HttpClient} from '../client/http/client.js'
-import {HttpError, NoSuchObject, ToolError, UsageError} from '../lib/errors.js'
+import {HttpError, ignoreError, NoSuchObject, ToolError, UsageError} from '../lib/errors.js'
 import {QueueUnavailable} from '../model/queue_counts.js'
+import {findOwnerConnection} from '../operations/state/clients.js'
 
 /** `error` is rabbitmqctl's text before 3.12.5, and `filter` the equivalent for --where. */
 const conditionTexts = {
@@ -86,8 +87,19 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
         this.io.alert('Note: the management API cannot force a deletion: set --via to do so.')
       if (error instanceof QueueNotFound && !this.flags['if-exists'])
         await suggestQueue(this.client, this.io, vhost, name)
+      if (queues.isLocked(error)) throw await this.#withOwnerAdvice(error)
       throw await this.#toRabbitmqctlError(error)
     }
+  }
+
+  async #withOwnerAdvice(error: ToolError): Promise<ToolError> {
+    const queue = {vhost: this.flags.vhost, name: this.args.queue_name}
+    const owner = await findOwnerConnection(this.client, queue).catch(ignoreError(ToolError))
+    const advice = owner
+      ? `To close that, run: rmqctl ${this.client.formatCommand(['close_connection', owner, 'closed by an operator'])}`
+      : 'Find that with describe_queue, and close it with close_connection.'
+    const notes = [`An exclusive queue is deleted when its connection closes. ${advice}`]
+    return new ToolError(error.message, error.exit, {cause: error, notes})
   }
 
   /** Returns the number of ready messages, unless it is unknown or may be stale. Like rabbitmqctl, it returns 0 for a stream. */

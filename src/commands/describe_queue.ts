@@ -14,7 +14,7 @@ export default class DescribeQueue extends ApiCommand<typeof DescribeQueue> {
   static override isExtension = true
   static override summary = "Show a queue's policies, bindings, consumers and problems"
   static override description =
-    "Show a queue's state, replicas, messages, limits, effective and overridden policies, bindings, consuming applications, dead-letter route and doctor findings"
+    "Show a queue's state, replicas, messages, limits and their use, owner, effective and overridden policies, bindings, consuming applications, dead-letter route and doctor findings"
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['queues']

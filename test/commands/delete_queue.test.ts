@@ -207,13 +207,21 @@ describe('delete_queue', () => {
     })
   })
 
-  it('explains why it cannot reach a queue that is exclusive to another connection', async () => {
+  it.each([
+    [{name: 'a:1 -> b:2'}, "run: rmqctl close_connection 'a:1 -> b:2' 'closed by an operator'\n"],
+    [[], 'Find that with describe_queue, and close it with close_connection.\n'],
+  ])('names close_connection for an exclusive queue with the owner %j', async (owner, advice) => {
     const reason = "cannot obtain exclusive access to locked queue 'q' in vhost 'orders'."
     mockQueue()
     refused(reason)
+    management()
+      .get('/api/queues/orders/q')
+      .query({columns: 'owner_pid_details,consumer_details'})
+      .reply(200, {owner_pid_details: owner})
     const {exitCode, stderr} = await run(...argv)
     expect(exitCode).toBe(65)
     expect(stderr).toContain(reason)
+    expect(stderr).toContain(advice)
   })
 
   it('reports that it cannot force a deletion that the API refuses', async () => {

@@ -69,12 +69,13 @@ const responses: Record<string, unknown> = {
   '/api/operator-policies/orders': [],
 }
 
-function serve(overrides?: typeof responses) {
+function serve(overrides?: typeof responses, listed: object = queue) {
   const api = management().persist()
   api
     .get('/api/queues/orders')
     .query(({page}) => page === '1')
-    .reply(200, {items: [queue]})
+    .optionally(listed !== queue)
+    .reply(200, {items: [listed]})
   for (const [path, body] of Object.entries({...responses, ...overrides}))
     api
       .get(path)
@@ -103,10 +104,86 @@ function serveMissingQueue() {
     .reply(200, {})
 }
 
+const describeBoth = async () => ({
+  text: (await run('describe_queue', '-p', vhost, name)).stdout,
+  json: JSON.parse((await run('describe_queue', '-p', vhost, name, '--json')).stdout),
+})
+
 describe('describe_queue', () => {
   it("names the user of a consumer whose connection is hidden, as another user's is", async () => {
-    serve({'/api/vhosts/orders/connections': [], '/api/vhosts/orders/channels': []})
-    expect((await run('describe_queue', '-p', vhost, name)).stdout).toMatch(/^Consumers\n {2}user billing \(c\)/m)
+    const hidden = {...channel, connection_name: '[::1]:7 -> [::1]:5672'}
+    serve({
+      '/api/queues/orders/invoices': {...details, consumer_details: [{consumer_tag: 'tag', channel_details: hidden}]},
+    })
+    const {text, json} = await describeBoth()
+    expect(text).toMatch(/^Consumers\n {2}user billing \(\[::1\]:7\)/m)
+    expect(json.consumers).toMatchObject([{client: {user: 'billing', host: '::1'}}])
+  })
+
+  it.each([
+    [{message_bytes: 900, message_bytes_unacknowledged: 100}, '800 B', 800],
+    [{}, 'unknown', null],
+  ])('shows the use of the strictest limits, with the statistics %j', async (statistics, size, used) => {
+    const definition = {'max-length': 2000, 'max-length-bytes': 5000}
+    serve({
+      '/api/queues/orders/invoices': {...details, ...statistics},
+      '/api/operator-policies/orders': [{...policy, name: 'cap', priority: 0, definition}],
+    })
+    const {text, json} = await describeBoth()
+    expect(text).toContain(`limits used    1,200 of 2,000 messages, ${size} of 5.0 kB\n`)
+    expect(json.limits).toEqual([
+      {name: 'max-length', limit: 2000, used: 1200},
+      {name: 'max-length-bytes', limit: 5000, used},
+    ])
+  })
+
+  const earlierMs = Date.now() - 3.5 * 3_600_000
+  const earlier = Math.floor(earlierMs / 1000)
+  it.each([
+    ['a timestamp in seconds', {head_message_timestamp: earlier}, 'at least 3 hours, by its timestamp property'],
+    ['a timestamp in milliseconds', {head_message_timestamp: earlierMs}, 'at least 3 hours, by its timestamp property'],
+    ['a stream', {type: 'stream', first_timestamp: earlierMs}, '3 hours'],
+    ['no timestamp', {head_message_timestamp: null}, 'unknown'],
+    ['the timestamp 0', {head_message_timestamp: 0}, 'unknown'],
+    ['a timestamp in the future', {head_message_timestamp: earlier + 86_400}, 'unknown'],
+    ['priorities', {head_message_timestamp: earlier, arguments: {'x-max-priority': 5}}, 'unknown'],
+    ['a queue that is down', {head_message_timestamp: earlier, state: 'down'}, 'unknown'],
+  ])('shows the age of the oldest message for %s', async (_, fields, age) => {
+    const classic = {...queue, type: 'classic', arguments: {}, ...fields}
+    serve({'/api/queues/orders/invoices': {...details, ...classic}}, classic)
+    const {text, json} = await describeBoth()
+    expect(text).toMatch(new RegExp(`^  oldest +${age}$`, 'm'))
+    expect(json.oldest_message_age_seconds).toEqual(age === 'unknown' ? null : expect.closeTo(3.5 * 3600, -3))
+  })
+
+  it.each([
+    [{segments: 3}, '3, each up to 500 MB by default', 3],
+    [{arguments: {'x-stream-max-segment-size-bytes': 20_000}}, 'unknown, each up to 20 kB', null],
+  ])('shows the segments of a stream with %j', async (fields, expected, segments) => {
+    const stream = {...queue, type: 'stream', arguments: {}, ...fields}
+    serve({'/api/queues/orders/invoices': stream}, stream)
+    const {text, json} = await describeBoth()
+    expect(text).toContain(`${expected}; retention removes only whole segments\n`)
+    expect(json.segments).toBe(segments)
+  })
+
+  it.each([
+    [{name: 'c'}, 'worker (user billing, c)', expect.objectContaining({name: 'worker', connections: ['c']})],
+    [[], 'unknown: only a URL of rabbit@two shows it, a few seconds after it has connected', null],
+  ])('shows the owner %j of an exclusive queue', async (owner, expected, ownerJson) => {
+    const exclusive = {
+      ...queue,
+      type: 'classic',
+      arguments: {},
+      exclusive: true,
+      node: 'rabbit@two',
+      messages: 0,
+      messages_ready: 0,
+    }
+    serve({'/api/queues/orders/invoices': {...exclusive, owner_pid_details: owner}}, exclusive)
+    const {text, json} = await describeBoth()
+    expect(/^ {2}owner +(.*)$/m.exec(text)?.[1]).toBe(expected)
+    expect(json.owner).toEqual(ownerJson)
   })
 
   it('exits with 65 if the queue is deleted between two requests', async () => {
@@ -178,9 +255,11 @@ describe('describe_queue', () => {
   type           quorum, durable
   state          running on rabbit@one, replicas on rabbit@two (offline), rabbit@zero
   messages       1,250: 1,200 ready, 50 unacknowledged
+  oldest         unknown
   growth         1.0 per second in the last minute
   per second     2.0 published, 1.0 delivered, 1.0 acknowledged
   limits         at most 10,000 messages, delivery limit 20; when it is full, the oldest are dead-lettered
+  limits used    1,200 of 10,000 messages
   policy         all
   not in effect  lazy: quorum queues do not support its queue-mode
   not in effect  short: policy "all" takes precedence

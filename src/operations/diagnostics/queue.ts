@@ -13,6 +13,7 @@ import {type Finding, runRules} from './finding.js'
 import {computeGrowthRate} from './health/backlog.js'
 import {queueRules} from './health/index.js'
 import {formatPolicyBlocker} from './health/policies.js'
+import {findOldestAgeMs, findSegmentSize, type LimitUsage, measureLimits, type SegmentSize} from './queue_usage.js'
 
 /** The data that `describe_queue` prints. */
 export interface QueueDescription {
@@ -22,6 +23,12 @@ export interface QueueDescription {
   /** Whether rates are known. A missing rate then means 0: the broker omits events that have not occurred. */
   hasKnownRates: boolean
   retention: Retention
+  limits: LimitUsage[]
+  oldestAgeMs: number | undefined
+  /** Set only for a stream. */
+  segmentSize: SegmentSize | undefined
+  /** The application that owns an exclusive queue, if it is known. */
+  owner: ClientApplication | undefined
   /** The change in queue length over the last minute, in messages per second; `undefined` without samples. */
   growth: number | undefined
   policy: string | undefined
@@ -37,7 +44,7 @@ export interface QueueDescription {
 
 export interface ConsumerDescription {
   consumer: Consumer
-  /** The application of the consumer; `undefined` if the user cannot see its connection. */
+  /** The application of the consumer, as far as the user can see it. */
   client: ClientApplication | undefined
   /** The unacknowledged messages on the consumer's channel, including those from other queues. */
   held: number | undefined
@@ -66,11 +73,23 @@ export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueD
   )
   const rules = cluster.policyRules(vhost)
   const {policy, operatorPolicy, definition} = cluster.resolvePolicy(queue)
+  const consumers = (details.consumer_details ?? []).map((consumer) => {
+    const {name: channel, connection_name: connection, user} = consumer.channel_details
+    const client = findApplication(cluster, connection, user)
+    const unackedCount = snapshot.channels.find((candidate) => candidate.name === channel)?.messages_unacknowledged
+    // 3.6 does not report `active`.
+    return {consumer: {...consumer, active: consumer.active ?? true}, client, held: unackedCount}
+  })
   return {
     queue: details,
     hasKnownActivity,
     hasKnownRates: hasKnownActivity && hasStatistics && isCounted && !snapshot.lacksRates,
     retention: cluster.retention(queue),
+    limits: measureLimits(details, cluster.retention(queue)),
+    oldestAgeMs: findOldestAgeMs(details),
+    segmentSize: type === 'stream' ? findSegmentSize(details, definition) : undefined,
+    // Only its owner can consume from an exclusive queue.
+    owner: details.exclusive ? (consumers[0]?.client ?? findApplication(cluster, details.owner)) : undefined,
     growth: computeGrowthRate(details),
     policy: policy?.name,
     operatorPolicy: operatorPolicy?.name,
@@ -80,16 +99,21 @@ export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueD
       return blocker ? {name: candidate.name, reason: formatPolicyBlocker(blocker, type)} : []
     }),
     deadLetters: cluster.deadLetterRoute(queue),
-    consumers: (details.consumer_details ?? []).map((consumer) => {
-      const {name: channel, connection_name: connection} = consumer.channel_details
-      const [client] = cluster.findApplications([connection])
-      const unackedCount = snapshot.channels.find((candidate) => candidate.name === channel)?.messages_unacknowledged
-      // 3.6 does not report `active`.
-      return {consumer: {...consumer, active: consumer.active ?? true}, client, held: unackedCount}
-    }),
+    consumers,
     findings: runRules(queueRules, cluster)
       .filter(({rule, objects}) => rule !== 'stuck-consumer' || objects.some((candidate) => candidate.name === name))
       // Do not suggest the command that the user has just run.
       .map(({command, ...finding}) => ({...finding, ...(command && command[0] !== 'describe_queue' && {command})})),
   }
+}
+
+/** Without the monitoring tag, the connection of another user is hidden, and only the queue tells something about it. */
+function findApplication(
+  cluster: ClusterView,
+  connection: string | undefined,
+  user = '',
+): ClientApplication | undefined {
+  if (!connection) return undefined
+  const host = /^\[?(\S+?)\]?:\d+ -> /.exec(connection)?.[1] ?? ''
+  return cluster.findApplications([connection])[0] ?? {name: '', product: '', user, host, connections: [connection]}
 }

@@ -120,7 +120,7 @@ async function takePartialSnapshot(client: HttpClient, base: Snapshot, subject: 
   }
 
   async function addClients(): Promise<void> {
-    if (!snapshot.queues.some((queue) => queue.consumers || countPolls(queue) > 0)) return
+    if (!subject.owner && !snapshot.queues.some((queue) => queue.consumers || countPolls(queue) > 0)) return
     const [channels, connections] = await (prefetchedClients ?? listClients())
     const consuming = new Set(subject.consumer_details?.map(({channel_details: {name}}) => name))
     const stalled = channels.filter((channel) => consuming.has(channel.name) && isStalled(channel))

@@ -1,11 +1,19 @@
 import type {JsonObject} from '../../lib/json.js'
-import {formatCount, formatDuration, formatPerSecond, formatQuantity, formatSize} from '../../lib/numbers.js'
+import {
+  formatApproximateDuration,
+  formatCount,
+  formatDuration,
+  formatPerSecond,
+  formatQuantity,
+  formatSize,
+} from '../../lib/numbers.js'
 import {formatApplication} from '../../model/application.js'
 import type {DeadLetterRoute} from '../../model/dead_letters.js'
 import {countOf} from '../../model/queue_counts.js'
 import type {RetentionLimit} from '../../model/retention.js'
 import {type DescriptionListItem, formatDescriptionList} from '../../output/description_list.js'
 import type {ConsumerDescription, QueueDescription} from './queue.js'
+import type {LimitUsage, SegmentSize} from './queue_usage.js'
 import {type FindingStyle, findingToJson, formatFindingsBySeverity} from './text.js'
 
 /** Formats a queue description as human-readable sections. */
@@ -49,6 +57,7 @@ const getRates = ({message_stats: stats}: QueueDescription['queue']) => ({
 
 function toSummaryEntries(description: QueueDescription): DescriptionListItem[] {
   const {queue, policy, operatorPolicy, ineffectivePolicies, deadLetters, growth} = description
+  const {limits, segmentSize} = description
   const features = [queue.type, queue.durable ? 'durable' : 'transient']
   if (queue.exclusive) features.push('exclusive')
   if (queue.auto_delete) features.push('auto-delete')
@@ -56,7 +65,9 @@ function toSummaryEntries(description: QueueDescription): DescriptionListItem[] 
   const summary: (DescriptionListItem | undefined)[] = [
     ['type', features.join(', ')],
     ['state', formatState(description)],
+    queue.exclusive ? ['owner', formatOwner(description)] : undefined,
     ['messages', formatMessageCounts(queue)],
+    countOf(queue) === 0 ? undefined : ['oldest', formatOldest(description)],
     growth === undefined ? undefined : ['growth', formatGrowth(growth)],
     [
       'per second',
@@ -65,6 +76,8 @@ function toSummaryEntries(description: QueueDescription): DescriptionListItem[] 
         : 'unknown',
     ],
     ['limits', formatRetention(description)],
+    limits.length > 0 ? ['limits used', limits.map(formatUsage).join(', ')] : undefined,
+    segmentSize && ['segments', formatSegments(queue.segments, segmentSize)],
     ['policy', [policy, operatorPolicy && `operator policy ${operatorPolicy}`].filter(Boolean).join(', ') || 'none'],
     ...ineffectivePolicies.map(({name, reason}): DescriptionListItem => ['not in effect', `${name}: ${reason}`]),
     ['arguments', formatArguments(queue.arguments) || 'none'],
@@ -81,6 +94,29 @@ function formatState({queue}: QueueDescription): string {
     online?.includes(member) === false ? `${member} (${offlineLabel})` : member,
   )
   return `${state} on ${leader}${followers.length > 0 ? `, replicas on ${followers.join(', ')}` : ''}`
+}
+
+function formatOwner({queue, owner, hasKnownActivity}: QueueDescription): string {
+  if (owner) return formatApplication(owner)
+  return hasKnownActivity
+    ? `unknown: only a URL of ${queue.node} shows it, a few seconds after it has connected`
+    : 'unknown'
+}
+
+function formatOldest({queue, oldestAgeMs}: QueueDescription): string {
+  if (oldestAgeMs === undefined) return 'unknown'
+  const age = formatApproximateDuration(oldestAgeMs)
+  return queue.type === 'stream' ? age : `at least ${age}, by its timestamp property`
+}
+
+function formatUsage({name, limit, used}: LimitUsage): string {
+  const usedText = used === 'unknown' ? used : (name === 'max-length' ? formatCount : formatSize)(used)
+  return `${usedText} of ${name === 'max-length' ? formatQuantity(limit, 'message') : formatSize(limit)}`
+}
+
+function formatSegments(count: number | undefined, {bytes, source}: SegmentSize): string {
+  const condition = {argument: '', default: ' by default', policy: ' if the policy is older than the stream'}[source]
+  return `${formatCount(count) || 'unknown'}, each up to ${formatSize(bytes)}${condition}; retention removes only whole segments`
 }
 
 function formatGrowth(growth: number): string {
@@ -130,10 +166,7 @@ function toConsumerEntry({consumer, client, held: unackedCount}: ConsumerDescrip
   const unackedText = unackedCount === undefined ? '' : formatUnacked(unackedCount, prefetchCount)
   const customTag = tag.startsWith('amq.ctag-') ? '' : `tag ${tag}`
   const details = [isAckRequired ? unackedText : 'automatic acknowledgement', active ? '' : 'on standby', customTag]
-  // Without the monitoring tag, the connection of another user is hidden.
-  const {user = '', connection_name: connection = ''} = consumer.channel_details
-  const known = client ?? {name: '', product: '', user, host: connection, connections: [connection]}
-  return [client || user ? formatApplication(known) : 'unknown', details.filter(Boolean).join(', ')]
+  return [client ? formatApplication(client) : 'unknown', details.filter(Boolean).join(', ')]
 }
 
 /** The broker reports the number of unacknowledged messages only for the whole channel. */
@@ -147,9 +180,14 @@ function formatUnacked(unackedCount: number, prefetchCount: number): string {
 /** Converts a queue description to its machine-readable form, with field names in the style of the HTTP API. */
 export function queueDescriptionToJson(description: QueueDescription): JsonObject {
   const {queue, growth, policy, operatorPolicy, deadLetters, consumers, findings} = description
+  const {owner, limits, oldestAgeMs, segmentSize} = description
   const {consumer_details: _consumers, messages_details: _lengths, message_stats: _stats, ...queueFields} = queue
   return {
     ...queueFields,
+    owner: owner ? {...owner} : null,
+    oldest_message_age_seconds: oldestAgeMs === undefined ? null : Math.floor(oldestAgeMs / 1000),
+    limits: limits.map(({name, limit, used}) => ({name, limit, used: used === 'unknown' ? null : used})),
+    ...(segmentSize && {segments: queue.segments ?? null, max_segment_size: {...segmentSize}}),
     rates: description.hasKnownRates ? {...getRates(queue), messages: growth ?? null} : null,
     policy: policy ?? null,
     operator_policy: operatorPolicy ?? null,

@@ -20,6 +20,12 @@ import {lastMinuteQuery, type QueueSnapshot, type RateStats} from './history.js'
 export type QueueDetails = Omit<QueueSnapshot, 'message_stats' | 'longHistory'> & {
   consumer_details?: Consumer[]
   message_stats?: RateStats<'publish' | 'deliver_get' | 'ack'>
+  /** The name of the connection that owns an exclusive queue. Only the queue's own node reports it. */
+  owner?: string | undefined
+  /** The number of a stream's segment files. Old versions, such as 3.10.8, do not report it. */
+  segments?: number
+  /** When a stream's oldest message was written, in milliseconds since the Unix epoch (4.3.6, but not 4.2.5). */
+  first_timestamp?: number
   /** The bindings to the queue, without the implicit binding from the default exchange. */
   bindings: Binding[]
 }
@@ -32,6 +38,10 @@ const statisticsFields = [
   ...totalFields,
   ...[
     'message_bytes',
+    'message_bytes_unacknowledged',
+    'head_message_timestamp',
+    'first_timestamp',
+    'segments',
     'messages_dlx',
     'messages_delayed',
     'consumer_details',
@@ -80,12 +90,17 @@ async function addDetails(
     policies,
   ])
   const {message_stats: _, ...live} = {...replicas, ...withPolicies}
-  const details = {...statistics, ...live, bindings}
+  const details = {...statistics, ...live, bindings, owner: owner?.name}
+  // The statistics are seconds old, so after a purge or a burst, they describe other messages.
+  const [counted, current] = [Number(statistics.messages), Number(details.messages)]
+  if (counted > 2 * current) delete details.head_message_timestamp
+  if (counted > 2 * current || current > 2 * counted) delete details.message_bytes_unacknowledged
   if (details.type === mqttQos0Type) details.consumer_details = [toMqttConsumer(queue, owner?.name ?? '')]
   details.consumer_details &&= await withAmqp10Owners(client, queue.vhost, details.consumer_details)
   if (isAvailable(details)) return details
   // The statistics keep the last values from before the outage.
-  const isKept = ([field]: [string, unknown]) => !/^(messages?_|messages$|consumer|memory)/.test(field)
+  const isKept = ([field]: [string, unknown]) =>
+    !/^(messages?_|messages$|consumer|memory|segments|owner)|_timestamp$/.test(field)
   return Object.fromEntries(Object.entries(details).filter(isKept)) as QueueDetails
 }
 

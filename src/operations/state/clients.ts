@@ -161,9 +161,13 @@ export async function listPublishers(client: HttpClient, vhost: string, isCounte
 
 /**
  * Returns the name of the connection that owns an exclusive queue: `GET /api/queues/{vhost}/{name}`. It is `undefined` if
- * that connection has closed, or is not in the statistics yet.
+ * that connection has closed, or is not in the statistics yet. Only the queue's own node reports the owner; the others
+ * reveal it only if it consumes.
  */
 export async function findOwnerConnection(client: HttpClient, queue: ResourceRef): Promise<string | undefined> {
-  const request = getStatistics<{owner_pid_details?: {name?: string}}>(client, queue, {columns: 'owner_pid_details'})
-  return (await ignoreNotFound(request))?.owner_pid_details?.name
+  type Details = {owner_pid_details?: {name?: string}; consumer_details?: consumers.Consumer[]}
+  const details = await ignoreNotFound(
+    getStatistics<Details>(client, queue, {columns: 'owner_pid_details,consumer_details'}),
+  )
+  return details?.owner_pid_details?.name ?? details?.consumer_details?.[0]?.channel_details.connection_name
 }

@@ -227,6 +227,10 @@ export async function declare(
   }
 }
 
+/** Whether the broker has refused a request because the queue is exclusive to another connection. */
+export const isLocked = (error: unknown): error is HttpError =>
+  HttpError.is(error, 400) && error.reason.includes('cannot obtain exclusive access')
+
 /** A precondition that the broker can check before it deletes a queue. */
 export type DeleteCondition = 'if-empty' | 'if-unused'
 
