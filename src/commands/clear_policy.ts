@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {type ListedPolicy, policyColumns, stringifyDefinitions} from '../cli/flags/policies.js'
-import {bulkFlags, ifExistsFlag, vhost} from '../cli/parser/flags.js'
+import {bulkFlags, bulkVhostsFlag, ifExistsFlag, vhost} from '../cli/parser/flags.js'
 import * as policies from '../client/api/policies/index.js'
 import type {HttpClient} from '../client/http/client.js'
 
@@ -13,14 +13,15 @@ export default class ClearPolicy extends RemovalCommand<typeof ClearPolicy, List
   static override access = 'the policymaker tag and access to the virtual host'
   static override verifyWith = 'list_policies'
   static override args = {name: Args.string({required: true, description: 'Name of the policy to delete'})}
-  static override flags = {...vhost, ...ifExistsFlag, ...bulkFlags}
+  static override flags = {...vhost, ...ifExistsFlag, ...bulkFlags, ...bulkVhostsFlag}
   static override columns = policyColumns
   static override defaultColumns = ['name', 'pattern', 'definition']
   static override wording = {one: 'policy', many: 'policies', verb: 'delete', done: 'deleted'}
 
   protected readonly targets = {
-    list: async () => stringifyDefinitions(await policies.listInVhost(this.client, 'policies', this.flags.vhost)),
-    remove: ({name}: ListedPolicy, client: HttpClient) => policies.clear(client, 'policies', this.flags.vhost, name),
+    list: async () =>
+      stringifyDefinitions(await this.listInScope((vhost) => policies.listInVhost(this.client, 'policies', vhost))),
+    remove: ({vhost, name}: ListedPolicy, client: HttpClient) => policies.clear(client, 'policies', vhost, name),
   }
 
   protected override banner() {

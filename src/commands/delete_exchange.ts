@@ -1,18 +1,20 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {RemovalCommand} from '../cli/base/removal.js'
-import {bulkFlags, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
+import {bulkFlags, bulkVhostsFlag, ifExistsFlag, timeout, vhost} from '../cli/parser/flags.js'
 import {exchangeColumns} from '../cli/views/exchanges.js'
 import * as exchanges from '../client/api/exchanges/index.js'
 import {findOrList} from '../client/api/lookup.js'
 import {keepTopicGrants} from '../client/api/permissions/topic_retention.js'
 import {ExchangeNotFound} from '../client/broker_errors.js'
 import type {HttpClient} from '../client/http/client.js'
+import {groupValues} from '../lib/collections.js'
 import {NoSuchObject, ToolError} from '../lib/errors.js'
-import type {Exchange} from '../model/topology.js'
+import {mapConcurrently} from '../lib/parallel.js'
+import type {ResourceRef} from '../operations/state/counts.js'
 import {findTopicGrantLoss, type TopicGrantLoss} from '../operations/state/topic_grants.js'
 
-export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange, Exchange> {
+export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange, ResourceRef> {
   static override isExtension = true
   static override summary = 'Delete an exchange with its bindings'
   static override usage = 'delete_exchange <exchange> [--if-unused] [--if-exists]'
@@ -28,6 +30,7 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
     ...timeout,
     ...ifExistsFlag,
     ...bulkFlags,
+    ...bulkVhostsFlag,
   }
   static override exits = {
     ...RemovalCommand.exits,
@@ -37,7 +40,7 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
   static override defaultColumns = ['name', 'type']
   static override wording = {one: 'exchange', many: 'exchanges', verb: 'delete', done: 'deleted'}
 
-  #loss: TopicGrantLoss = {restricted: []}
+  readonly #lossByVhost = new Map<string, TopicGrantLoss>()
 
   protected override banner() {
     return `Deleting exchange '${this.args.exchange}' in vhost '${this.flags.vhost}' ...`
@@ -46,16 +49,16 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
   protected get targets() {
     const {client, flags} = this
     return {
-      list: (fields: string[]) => exchanges.list(client, flags.vhost, fields),
-      listNamed: (fields: string[], names: readonly string[]) =>
-        findOrList(
-          names,
-          (name) => exchanges.find(client, flags.vhost, name),
-          () => exchanges.list(client, flags.vhost, fields),
-        ),
-      inspect: (selected: readonly Exchange[]) => this.#inspect(selected),
-      findBlocker: () => this.#loss.blocker,
-      remove: ({name}: Exchange, client: HttpClient) => this.#remove(client, name),
+      list: (fields: string[]) => this.listInScope((vhost) => exchanges.list(client, vhost, fields), true),
+      listNamed: async (fields: string[], names: readonly string[], vhost = flags.vhost) => {
+        const find = (name: string) => exchanges.find(client, vhost, name)
+        const found = await findOrList(names, find, () => exchanges.list(client, vhost, fields))
+        return found.map((exchange) => ({...exchange, vhost}))
+      },
+      groupOf: ({vhost}: ResourceRef) => vhost,
+      inspect: (selected: readonly ResourceRef[]) => this.#inspect(selected),
+      findBlocker: (selected: readonly ResourceRef[]) => this.#findBlocker(selected),
+      remove: (exchange: ResourceRef, client: HttpClient) => this.#remove(client, exchange),
     }
   }
 
@@ -66,27 +69,34 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
     // The broker's refusal would look like a missing permission.
     if (exchange && name.startsWith('amq.'))
       throw new ToolError(`exchange '${name}' is built in, so it cannot be deleted.`, 'noPermission')
-    await this.#inspect(exchange ? [exchange] : [])
-    if (this.#loss.blocker) throw ToolError.bare(`Nothing was deleted. ${this.#loss.blocker}`, 'differs')
+    await this.#inspect(exchange ? [{vhost, name}] : [])
+    const blocker = this.#findBlocker([{vhost, name}])
+    if (blocker) throw ToolError.bare(`Nothing was deleted. ${blocker}`, 'differs')
     try {
-      await this.#remove(this.client, name)
+      await this.#remove(this.client, {vhost, name})
     } catch (error) {
       if (!(error instanceof ExchangeNotFound)) throw error
       throw new NoSuchObject(`there is no exchange '${error.subject}' in vhost '${vhost}'.`, 'dataError')
     }
   }
 
-  async #inspect(selected: readonly Exchange[]): Promise<void> {
-    if (selected.length === 0) return
-    this.#loss = await findTopicGrantLoss(this.client, this.flags.vhost, {
-      exchangeNames: selected.map(({name}) => name),
+  async #inspect(selected: readonly ResourceRef[]): Promise<void> {
+    const groups = groupValues(selected, ({vhost}) => vhost)
+    await mapConcurrently(groups, async (group) => {
+      const [{vhost}] = group
+      const exchangeNames = group.map(({name}) => name)
+      this.#lossByVhost.set(vhost, await findTopicGrantLoss(this.client, vhost, {exchangeNames}))
     })
   }
 
-  #remove(client: HttpClient, name: string): Promise<unknown> {
-    const {vhost, 'if-unused': ifUnused} = this.flags
+  #findBlocker(selected: readonly ResourceRef[]): string | undefined {
+    return selected.map(({vhost}) => this.#lossByVhost.get(vhost)?.blocker).find(Boolean)
+  }
+
+  #remove(client: HttpClient, {vhost, name}: ResourceRef): Promise<unknown> {
+    const {'if-unused': ifUnused} = this.flags
     // An auto-delete exchange may go with any of the selected ones.
-    const restricted = this.#loss.restricted.flatMap((each) =>
+    const restricted = (this.#lossByVhost.get(vhost)?.restricted ?? []).flatMap((each) =>
       each.auto_delete || each.name === name ? each.name : [],
     )
     return keepTopicGrants(this.client, vhost, restricted, () => exchanges.remove(client, vhost, name, ifUnused))

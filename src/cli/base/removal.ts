@@ -8,6 +8,7 @@ import type {bulkFlags} from '../parser/flags.js'
 import type {RemovalWording} from '../removal/bulk_removal.js'
 import {BulkRemoval} from '../removal/bulk_removal.js'
 import type {RemovalTargets} from '../removal/revalidate_removal.js'
+import {listSelectable} from '../removal/selectable.js'
 import type {Selection} from '../views/conditions.js'
 import {parseSelection} from '../views/conditions.js'
 import {printOutcome} from './action.js'
@@ -65,6 +66,19 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
   /** Returns the extra --where conditions that the command's other flags stand for, such as `messages=0` for --if-empty. */
   protected impliedConditions(): string[] {
     return []
+  }
+
+  /** Lists the objects of --vhost, or of all virtual hosts with --all-vhosts. Each gets a `vhost` field. */
+  protected async listInScope<I extends object>(
+    list: (vhost: string | undefined) => Promise<I[]>,
+    growsWithTopology = false,
+  ) {
+    const {vhost, 'all-vhosts': isAllVhosts} = this.flags
+    const listing = {list, growsWithTopology, conditions: this.selection?.conditions ?? []}
+    const items = isAllVhosts
+      ? (await Array.fromAsync(listSelectable(this.client, this.statics.wording.many, listing))).flat()
+      : await list(vhost)
+    return items.map((item) => ({vhost: vhost as string, ...item}))
   }
 
   protected override announce(banner: string) {

@@ -12,7 +12,7 @@ import {mapInOrder} from '../../lib/parallel.js'
 import {formatList, selectPlural} from '../../lib/text.js'
 import type {Condition} from '../views/conditions.js'
 
-interface VhostList<R> {
+export interface VhostList<R> {
   /** For `undefined`, this lists the objects of all virtual hosts, each with a `vhost` field. */
   list(vhost: string | undefined): Promise<R[]>
   /** Whether the list grows with the number of queues or exchanges. If so, a large cluster is read one virtual host at a time. */

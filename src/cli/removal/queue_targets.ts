@@ -5,7 +5,6 @@ import * as session from '../../client/api/session/index.js'
 import {QueueNotFound} from '../../client/broker_errors.js'
 import {collectionDelayMs, statisticsDelayMs} from '../../client/data_sources.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {MissingPermission} from '../../client/http/missing_permission.js'
 import {clock} from '../../lib/clock.js'
 import {ignoreError, ToolError} from '../../lib/errors.js'
 import {formatCount, formatQuantity} from '../../lib/numbers.js'
@@ -24,9 +23,9 @@ import {keyOf} from '../../model/topology.js'
 import type {ResourceRef} from '../../operations/state/counts.js'
 import {awaitExactCounts, type IdlePeriod, observeQueues, writeIfIdle} from '../../operations/state/idle_queues.js'
 import type {Io} from '../../output/io.js'
-import {listInAllVhosts} from '../lists/all_vhosts.js'
 import {type Condition, limitsConsumers, type Selection} from '../views/conditions.js'
 import {RemovalSkipped, type RemovalTargets} from './revalidate_removal.js'
+import {listSelectable} from './selectable.js'
 
 type Queue = queues.Queue
 
@@ -55,15 +54,7 @@ async function listMatchingVhosts(client: HttpClient, conditions: readonly Condi
     )
   const list = (vhost: string | undefined) => queues.list(client, vhost, ['vhost', 'name'], {source: 'metadata'})
   const names = new Set<string>()
-  const onOmitted = ([vhost]: string[]) => {
-    if (vhost !== undefined)
-      throw new MissingPermission(
-        client.url,
-        vhost,
-        `the user cannot see the queues of vhost '${vhost}': leave it out with --where 'vhost!=NAME'.`,
-      )
-  }
-  for await (const listed of listInAllVhosts(client, {list, growsWithTopology: true, conditions, onOmitted}))
+  for await (const listed of listSelectable(client, 'queues', {list, growsWithTopology: true, conditions}))
     for (const {vhost} of listed.filter(mayMatch)) names.add(vhost)
   return [...names]
 }

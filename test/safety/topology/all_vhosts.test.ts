@@ -1,9 +1,10 @@
-import {afterAll, beforeEach, expect, it} from 'vitest'
+import {afterAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 import {callApi} from '../../helpers/broker/api.js'
 import {fillQueue} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {isVersionAtLeast} from '../../helpers/live/version.js'
 
 const vhosts = ['east', 'west']
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
@@ -76,4 +77,56 @@ it('names the virtual host of a queue that is refused or fails', async () => {
       '1 queue was purged.\nNot purged (a stream cannot be purged):\n  swept in vhost west\n',
     ),
   })
+})
+
+describe.each([
+  ['delete_exchange', 'exchanges', {type: 'topic'}],
+  ['clear_policy', 'policies', {pattern: '^none$', definition: {'max-length': 1}}],
+])('%s', (command, resource, body) => {
+  const all = ['east/kept', 'east/swept', 'west/kept', 'west/swept']
+  const listLeft = async () => {
+    const responses = await Promise.all(all.map((path) => callApi(broker, 'GET', `/${resource}/${path}`)))
+    return all.filter((_, index) => responses[index]?.status === 200)
+  }
+  async function runAsTenant(tags: string, ...argv: string[]) {
+    await send('PUT', '/users/sweeper', {password: 's3cret', tags})
+    await send('PUT', '/permissions/east/sweeper', {configure: '.*', write: '.*', read: '.*'})
+    onTestFinished(async () => void (await callApi(broker, 'DELETE', '/users/sweeper')))
+    const env = {RMQCTL_USERNAME: 'sweeper', RMQCTL_PASSWORD: 's3cret'}
+    return runRmqctl(broker, [command, '--all-vhosts', '--match', '^swept', '--yes', ...argv], {...asRmqctl, env})
+  }
+  beforeEach(async () => {
+    for (const path of all) await send('PUT', `/${resource}/${path}`, body)
+  })
+
+  it('previews with the virtual host, and deletes only with --yes and only what matches', async () => {
+    const stdout = expect.stringMatching(/^vhost +name .*\neast +swept .*\nwest +swept /m)
+    expect(await run(command)).toMatchObject({exitCode: 2, stdout})
+    expect(await run(command, '--yes', '--dry-run')).toMatchObject({exitCode: 0, stdout})
+    expect(await listLeft()).toEqual(all)
+    expect(await run(command, '--yes')).toMatchObject({exitCode: 0})
+    expect(await listLeft()).toEqual(['east/kept', 'west/kept'])
+  })
+
+  it('refuses while the user cannot look into a virtual host, unless it is left out', async () => {
+    expect(await runAsTenant('monitoring,policymaker')).toMatchObject({exitCode: 77})
+    expect(await listLeft()).toEqual(all)
+    expect(await runAsTenant('monitoring,policymaker', '--where', 'vhost=east')).toMatchObject({exitCode: 0})
+    expect(await listLeft()).toEqual(['east/kept', 'west/kept', 'west/swept'])
+  })
+
+  it('covers a virtual host in which an administrator has no permissions', async () => {
+    expect(await runAsTenant('administrator')).toMatchObject({exitCode: 0})
+    expect(await listLeft()).toEqual(['east/kept', 'west/kept'])
+  })
+})
+
+it('delete_exchange keeps the topic permissions of each virtual host, or deletes nothing', async () => {
+  const grant = {vhost: 'west', user: 'guest', exchange: 'swept', write: '^own', read: ''}
+  for (const vhost of vhosts) await send('PUT', `/exchanges/${vhost}/swept`, {type: 'topic'})
+  await send('PUT', '/topic-permissions/west/guest', grant)
+  const {exitCode} = await run('delete_exchange', '--yes')
+  const {status} = await callApi(broker, 'GET', '/exchanges/east/swept')
+  expect([exitCode, status]).toEqual(isVersionAtLeast('4.3') ? [2, 200] : [0, 404])
+  expect(await send('GET', '/vhosts/west/topic-permissions')).toEqual([grant])
 })
