@@ -59,7 +59,10 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
   #reason: Promise<connections.CloseReason> | undefined
 
   protected readonly targets = {
-    list: (fields: string[]) => connections.list(this.client, ['node', ...fields]),
+    // Like a name, --match covers every protocol. --where alone selects the rows of list_connections.
+    list: (fields: string[]) =>
+      (this.flags.match === undefined ? connections.list : connections.listClients)(this.client, ['node', ...fields]),
+    isProtected: ({name}: connections.Connection) => pidPattern.test(name),
     remove: async ({name, isShared}: connections.Connection, client: HttpClient) => {
       if (isShared) throw new ToolError('a connection to another node has the same name', 'dataError')
       this.#reason ??= prepareCloseReason(this.client, this.args.explanation)
@@ -75,7 +78,8 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
     await super.work()
     if (!this.selection) return
     const selection = {kind: 'connection', vhost: undefined, conditions: this.selection.conditions} as const
-    await assertNoHiddenClient(this.client, selection, "other users' connections stay open", 'Use an administrator.')
+    const advice = 'Use an administrator, or select your own with --where user=NAME.'
+    await assertNoHiddenClient(this.client, selection, "other users' connections stay open", advice)
   }
 
   protected override async perform() {
@@ -98,7 +102,7 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
     const [first, ...others] = await connections.findByClient(this.client, client)
     if (others.length > 0)
       throw new ToolError(
-        `'${client}' has ${others.length + 1} connections: close them one by one, such as '${first}'.`,
+        `'${client}' has ${others.length + 1} connections: close them all with --match, or one by one, such as '${first}'.`,
         'dataError',
       )
     if (first !== undefined && truncationPattern.test(this.args.name))

@@ -14,6 +14,7 @@ export default class ListWebMqttConnections extends ListCommand<typeof ListWebMq
   static override access = "the management tag; the monitoring tag to see other users' connections"
   static override args = columnArgs
   static override flags = verboseFlag
+  static override nameColumn = 'conn_name'
   static override columns = mqttColumns
   static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey

@@ -17,6 +17,8 @@ export interface Column<R> {
   readonly isPidSubstitute?: true
   readonly isExtension?: true
   readonly displayFormat?: DisplayFormat
+  /** The list of all names of an item, which --match tests in place of this column. */
+  readonly allNames?: Column<R>
 }
 
 /**

@@ -347,4 +347,13 @@ describe('close_connection', () => {
     await expect.poll(() => target.client.connected).toBe(false)
     expect(neighbour.client.connected).toBe(true)
   })
+
+  it('takes the same names with --match, as the lists do', async () => {
+    const target = await clients.subscribeMqtt(as('device', mqttPort), 'other', 0, {clientId: 'gauge'})
+    onTestFinished(() => target.close())
+    expect((await run('list_mqtt_connections', '-s', '--match', '^gauge$', 'client_id')).stdout).toBe('gauge\n')
+    const {stdout} = await run('close_connection', '--match', '^gauge$', '--yes', 'bye')
+    expect(stdout).toContain('1 connection was closed.')
+    await expect.poll(() => target.client.connected).toBe(false)
+  })
 })

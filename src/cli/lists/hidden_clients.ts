@@ -29,7 +29,10 @@ export async function assertNoHiddenClient(
     for await (const {queue, channel_details: channel} of listHidden(client, vhost)) {
       const known: Record<string, string | undefined> = {...channel, vhost: queue.vhost}
       if (kind === 'connection') known.name = channel.connection_name
-      const isExcluded = conditions.some(({column, findViolation}) => known[column] && findViolation(known[column]))
+      // A consumer does not reveal the client-provided name, which --match tests too.
+      const isExcluded = conditions.some(
+        ({column, allNames, findViolation}) => !allNames && known[column] && findViolation(known[column]),
+      )
       if (!channel.user || isExcluded || (node !== undefined && node !== channel.node)) continue
       throw new ToolError(
         `${outcome}: user '${channel.user}' consumes from '${queue.name}' in vhost '${queue.vhost}', but without the monitoring tag, user '${(await whoami(client)).name}' sees only its own ${kind}s. ${advice}`,

@@ -6,7 +6,7 @@ import {shellQuote} from '../../lib/shell_quote.js'
 import {toClause} from '../../lib/text.js'
 import {compileFilterPattern} from '../../model/byte_pattern.js'
 import {formatCell} from '../../output/cell.js'
-import {type Columns, parseColumnNames, readCell} from '../../output/columns.js'
+import {type Column, type Columns, parseColumnNames, readCell} from '../../output/columns.js'
 import {getUnitBytes} from './units.js'
 
 /** A condition on a column, such as `messages<=1000`. */
@@ -18,6 +18,8 @@ export interface Condition {
   /** The bounds that `>=`, `<=` and `=` set. `<` and `>` set neither. */
   min?: number | undefined
   max?: number | undefined
+  /** What --match reads instead of `column`, if an item has several names. */
+  allNames?: Column<never>
   /** Returns a clause that explains why the value violates the condition, or `undefined` if it satisfies it. */
   findViolation(value: Term): string | undefined
 }
@@ -194,13 +196,13 @@ export class Selection {
 
   /** The response fields that the conditions read. */
   get requiredFields(): string[] {
-    return this.conditions.flatMap(({column}) => this.#columns[column]?.requiredFields ?? [])
+    return this.conditions.flatMap(({column, allNames}) => (allNames ?? this.#columns[column])?.requiredFields ?? [])
   }
 
   /** Returns an explanation for each condition that an item violates. */
   listViolations(item: unknown): string[] {
     return this.conditions.flatMap(
-      ({column, findViolation}) => findViolation(readCell(this.#columns[column], item)) ?? [],
+      ({column, allNames, findViolation}) => findViolation(readCell(allNames ?? this.#columns[column], item)) ?? [],
     )
   }
 
@@ -221,9 +223,20 @@ export function parseSelection(
 
 function parseNameCondition(pattern: string, columns: Columns<never>, column: string): Condition {
   if (pattern === '') throw new UsageError("--match '' matches every name: omit it, or give it a pattern")
+  const {allNames} = columns[column] ?? {}
+  if (allNames) return createNamesCondition(column, allNames, pattern)
   if (columns[column]) return createPatternCondition(column, pattern)
   const [firstColumn = ''] = Object.keys(columns)
   throw new UsageError(
     `--match needs a list with names: use --where, such as --where ${shellQuote(`${firstColumn}~${pattern}`)}`,
   )
+}
+
+/** One matching name selects an item. A pattern that accepts arbitrary text, such as `^(?!web).`, excludes by any name. */
+function createNamesCondition(column: string, allNames: Column<never>, pattern: string): Condition {
+  const matches = compilePattern(pattern)
+  const quantifier = matches('\0') ? 'every' : 'some'
+  const findViolation = (names: Term) =>
+    (names as string[])[quantifier](matches) ? undefined : `${column} does not match ${pattern}`
+  return {column, allNames, isNumeric: false, findViolation}
 }

@@ -1,3 +1,6 @@
+import {type Connection, clientNameFields, getClientName} from '../../client/api/connections/index.js'
+import {type Column, column} from '../../output/columns.js'
+
 /**
  * The characters to percent-encode in a connection name, so that it passes through awk and xargs as one word. `%` and
  * the `>` of `->` are included so that the name can be decoded.
@@ -27,3 +30,12 @@ export const decodeConnectionName = (token: string): string =>
           part.replace(/(?:%[\dA-F]{2})+/g, (bytes) => Buffer.from(bytes.replaceAll('%', ''), 'hex').toString()),
         )
         .join(' -> ')
+
+/** The name of a connection. --match tests every name that `close_connection` accepts. */
+export const connectionNameColumn: Column<Connection> = {
+  ...column(['name'], ({name}) => name),
+  allNames: column(['name', ...clientNameFields], (connection) => {
+    const {name} = connection
+    return [name, encodeConnectionName(name), name.replace(/ -> .*/, ''), getClientName(connection) || name]
+  }),
+}

@@ -15,7 +15,7 @@ import {
   tableColumn,
   unavailable,
 } from '../../output/columns.js'
-import {encodeConnectionName} from './connection_names.js'
+import {connectionNameColumn, encodeConnectionName} from './connection_names.js'
 
 /** The encoded name, which `close_connection` accepts instead of an Erlang pid; empty if the name is not unique. */
 const connectionPidColumn: Column<Connection> = pidSubstitute(['name', 'node'], ({name, isShared}) =>
@@ -28,7 +28,7 @@ export const connectionColumns = {
   ...fields<Connection>()('user', 'vhost', 'ssl', 'frame_max'),
   ...fields<Connection>(fromAtoms)('node', 'ssl_protocol', 'ssl_key_exchange', 'ssl_cipher', 'ssl_hash'),
   ...reshapedFields<Connection>(toAddressTerm)('host', 'peer_host'),
-  conn_name: column<Connection>(['name'], ({name}) => name),
+  conn_name: connectionNameColumn,
   connection_state: column<Connection>(['state'], ({state}) => fromAtoms(state)),
   client_properties: tableColumn('client_properties'),
   pid: connectionPidColumn,
@@ -50,7 +50,8 @@ export const unavailableColumns = <K extends string>(...names: K[]) =>
 const fromProtocol = (value: unknown): Term => new Tuple(String(value).match(/\d+/g)?.map(Number) ?? [])
 
 export const amqpConnectionColumns = {
-  ...fields<Connection>()('name', 'user', 'vhost', 'ssl', 'auth_mechanism'),
+  name: connectionNameColumn,
+  ...fields<Connection>()('user', 'vhost', 'ssl', 'auth_mechanism'),
   ...displayAs('exact', fields<Connection>()('port', 'peer_port')),
   ...displayAs('time', fields<Connection>()('connected_at')),
   ...fields<Connection>()('channels', 'channel_max', 'frame_max', 'timeout', 'container_id'),

@@ -171,3 +171,23 @@ it('closes the connections of one application', async () => {
   await channel.close()
   await stays.close()
 })
+
+it('closes by --match the connections that have just opened with a client-provided name', async () => {
+  const open = (name: string) => amqp.connect(url, {clientProperties: {connection_name: name}})
+  const [stays, ...targets] = await Promise.all([open('mailer-test'), open('mailer'), open('mailer')])
+  onTestFinished(() => stays.close())
+  const closings = targets.map((each) => new Promise((resolve) => each.on('error', () => {}).once('close', resolve)))
+  const listed = await run(
+    'list_connections',
+    '--match',
+    '^mailer$',
+    'user_provided_name',
+    'client_properties',
+    '--json',
+  )
+  expect(JSON.parse(listed.stdout)).toMatchObject(targets.map(() => ({user_provided_name: 'mailer'})))
+  const {stdout} = await run('close_connection', '--match', '^mailer$', '--yes', 'maintenance')
+  expect(stdout).toContain('2 connections were closed.')
+  await Promise.all(closings)
+  await (await stays.createChannel()).close()
+})

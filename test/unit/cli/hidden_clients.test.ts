@@ -47,6 +47,7 @@ describe.each([
   'close_all_connections bye',
   'close_all_connections --global bye',
   'close_connection --where user!=other bye --yes',
+  'close_connection --match ^billing bye --yes',
   'list_connections',
   'list_channels',
 ])('%s', (line) => {
@@ -70,7 +71,7 @@ describe.each([
 })
 
 describe("another user's client does not matter", () => {
-  it.each(['list_connections --where user=guest', 'close_connection --match ^other bye --yes'])(
+  it.each(['list_connections --where user=guest', 'close_connection --where name~^other bye --yes'])(
     'to %s',
     async (line) => {
       addWorker(channelOf('app'))

@@ -205,6 +205,18 @@ export async function list(client: HttpClient, fields: string[], vhost?: string)
   )
 }
 
+/**
+ * Lists the connections of all protocols, each with `getClientName` as its `user_provided_name`: `GET /api/connections`.
+ *
+ * @throws StatisticsDisabled (69)
+ */
+export async function listClients(client: HttpClient, fields: string[]): Promise<Connection[]> {
+  const connections = await fetchConnections(client, {fields: [...fields, ...clientNameFields], needsStatistics: true})
+  const required = ['protocol', ...selectFields('connections', fields, 'statistics')]
+  await assertFieldsReported(client, connections, required, 'the details of connections')
+  return connections.map((each) => (getClientName(each) ? {...each, user_provided_name: getClientName(each)} : each))
+}
+
 /** 3.10.8 reports AMQP 1.0 connections as `direct`, and its rabbitmqctl does not list them. */
 const isAmqpClient = ({protocol, type}: Connection) => type === 'network' && protocol?.startsWith('AMQP')
 

@@ -168,6 +168,70 @@ describe.each(['delete_queue', 'purge_queue'])('%s --all-vhosts', (command) => {
   })
 })
 
+describe.each([
+  ['delete_exchange', 'exchanges'],
+  ['clear_policy', 'policies'],
+])('%s --all-vhosts', (command, resource) => {
+  beforeEach(() => {
+    const item = {name: 'tmp', type: 'direct', pattern: 'a', definition: {}}
+    const all = [...['a', 'b'].map((vhost) => ({...item, vhost})), {...item, name: 'other', vhost: 'c'}]
+    broker.responses.set(`/${resource}`, all)
+    for (const each of all) {
+      broker.addVhost(each.vhost)
+      broker.responses.set(`/${resource}/${each.vhost}/${each.name}`, each)
+      broker.responses.set(`/vhosts/${each.vhost}/topic-permissions`, [])
+    }
+    broker.accept(/^DELETE/)
+  })
+
+  it.each([
+    [[], ['a', 'b']],
+    [['--where', 'vhost!=a'], ['b']],
+    [['--dry-run'], []],
+  ])('deletes each match in its own virtual host with %j', async (argv, vhosts) => {
+    expect(await remove(command, '--all-vhosts', ...argv)).toMatchObject({exitCode: 0})
+    expect(broker.writes.toSorted()).toEqual(vhosts.map((vhost) => `DELETE /${resource}/${vhost}/tmp`))
+  })
+
+  it('refuses a name', async () => {
+    const outcome = await run(command, '--all-vhosts', 'tmp')
+    expect(outcome).toMatchObject({exitCode: 64, stderr: expect.stringContaining('does not accept a name')})
+  })
+})
+
+describe('--match on connections', () => {
+  beforeEach(() => {
+    const running = {...connection, state: 'running'}
+    broker.responses.set('/connections', [
+      {...running, name: 'a:1 -> z:5672', user_provided_name: 'billing'},
+      {...running, name: 'a:12 -> z:5672', user_provided_name: 'web'},
+      {...running, name: 'b:1 -> z:5672'},
+      {...running, name: 'c:1 -> z:1883', protocol: 'MQTT 3-1-1', client_properties: {client_id: 'sensor'}},
+      {...running, name: '<rabbit@one.1.2.3>', protocol: 'Direct 0-9-1', type: 'direct', user_provided_name: 'billing'},
+    ])
+  })
+  const select = async (...argv: string[]) =>
+    JSON.parse((await run(...argv, '--json')).stdout).map((row: object) => Object.values(row)[0].split(' ')[0])
+
+  it.each([
+    ['^billing$', ['a:1']],
+    ['^a:1$', ['a:1']],
+    ['^a:1->z:5672$', ['a:1']],
+    ['^a:.* -> ', ['a:1', 'a:12']],
+    ['^(?!billing|sensor).', ['a:12', 'b:1']],
+    ['^(?![ac]:).', ['b:1']],
+  ])('%s selects the same ones to list and to close', async (pattern, addresses) => {
+    expect(await select('list_connections', '--match', pattern, 'name')).toEqual(addresses)
+    expect(await select('close_connection', '--match', pattern, 'bye')).toEqual(addresses)
+  })
+
+  it('finds an MQTT client by its ID, which --where alone does not select', async () => {
+    expect(await select('list_mqtt_connections', '--match', '^sensor$', 'conn_name')).toEqual(['c:1'])
+    expect(await select('close_connection', '--match', '^sensor$', 'bye')).toEqual(['c:1'])
+    expect(await select('close_connection', '--where', 'user=a', 'bye')).toEqual(['a:1', 'a:12', 'b:1'])
+  })
+})
+
 it('close_connection keeps a connection whose name also exists on another node', async () => {
   broker.degrade({running: true})
   broker.responses.set('/connections', [connection, {...connection, node: 'rabbit@two'}])
