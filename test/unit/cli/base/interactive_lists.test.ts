@@ -246,7 +246,7 @@ describe('option aliases from other tools', () => {
     expect((await runAs('rmqctl', {}, '-q', 'list_queues', '-A', '--formatter', 'table')).stdout).toBe(
       'vhost\tname\tmessages\norders\tq\t1\n',
     )
-    expect((await runAs('rmqctl', {}, 'delete_exchange', '-A', 'q')).stderr).toContain('unknown option -A')
+    expect((await runAs('rmqctl', {}, 'declare_exchange', '-A', 'q')).stderr).toContain('unknown option -A')
     for (const option of ['-h', '-A', '--json'])
       expect((await runAs('rabbitmqctl', {}, 'list_vhosts', option)).exitCode).toBe(64)
   })
