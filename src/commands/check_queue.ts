@@ -25,7 +25,7 @@ import {
 } from '../model/queue_counts.js'
 import {formatCell} from '../output/cell.js'
 import type {CheckResult} from '../output/check_result.js'
-import type {Columns} from '../output/columns.js'
+import {findColumn, readCell} from '../output/columns.js'
 import type {Metric, Range} from '../output/nagios.js'
 
 const limitFlag = (summary: string) => repeatable({helpValue: '<column=number>', summary})
@@ -158,7 +158,7 @@ function toQueueMetrics(queue: Queue, totals: Queue | undefined, warning: Select
   const values = new Map<string, Metric['value']>()
   for (const column of totalFields) values.set(column, totals ? countOf(totals, column) : 'unknown')
   for (const {column, isNumeric} of [...critical.conditions, ...warning.conditions]) {
-    const value = (queueColumns as Columns<Queue>)[column]?.read(queue) ?? null
+    const value = readCell(findColumn(queueColumns, column), queue)
     if (isNumeric) values.set(column, isNumber(value) ? Number(formatCell(value)) : 'unknown')
   }
   return [...values].map(([label, value]) => ({

@@ -10,7 +10,10 @@ export default class ListConnections extends ListCommand<typeof ListConnections,
     'List AMQP connections and their properties. Stream, MQTT and STOMP connections are not included, nor are those of the broker itself'
   static override aliases = ['diagnostics:list_connections']
   static override usage = 'list_connections [--no-table-headers] [<column> ...]'
-  static override examples = ['<%= config.bin %> <%= command.id %> name user_provided_name state channels']
+  static override examples = [
+    '<%= config.bin %> <%= command.id %> name user_provided_name state channels',
+    '<%= config.bin %> <%= command.id %> name client_properties.product client_properties.version',
+  ]
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['connections']
   static override limitation =

@@ -64,10 +64,10 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
     return withClientNames(this.client, items, ({channel_details: {connection_name: name}}) => name, vhost)
   }
 
-  /** As in rabbitmqctl, the columns have a fixed order, whatever order is requested. */
+  /** As in rabbitmqctl, the columns have a fixed order, whatever order is requested. Keys of `arguments` come last. */
   protected override row(names: readonly string[], item: Consumer) {
     const ordered = Object.keys(this.query.columns).filter((name) => names.includes(name))
-    return super.row(ordered, item)
+    return super.row([...new Set([...ordered, ...names])], item)
   }
 
   /** rabbitmqctl prints one sublist for each queue with the erlang and string formatters. */

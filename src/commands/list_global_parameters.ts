@@ -1,4 +1,4 @@
-import {ListCommand} from '../cli/base/list.js'
+import {extensionColumnArgs, ListCommand} from '../cli/base/list.js'
 import {type MaybeAtomless, markAtomless} from '../cli/views/atoms.js'
 import {type Stringified, stringifiedColumn, stringifyField} from '../cli/views/stringified.js'
 import * as parameters from '../client/api/parameters.js'
@@ -15,6 +15,7 @@ export default class ListGlobalParameters extends ListCommand<typeof ListGlobalP
   static override guides = ['parameters']
   static override access =
     'the policymaker tag; from 4.3.8 and 4.4.1 on the administrator tag to see mqtt_default_vhosts and mqtt_port_to_vhost_mapping'
+  static override args = extensionColumnArgs
   static override columns = {
     name: column<Parameter>(['name'], ({name, isAtomless}) => (isAtomless ? name : fromAtoms(name))),
     value: stringifiedColumn('value'),

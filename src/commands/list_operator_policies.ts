@@ -1,4 +1,4 @@
-import {ListCommand} from '../cli/base/list.js'
+import {extensionColumnArgs, ListCommand} from '../cli/base/list.js'
 import {type ListedPolicy, policyColumns, stringifyDefinitions} from '../cli/flags/policies.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import * as policies from '../client/api/policies/index.js'
@@ -11,6 +11,7 @@ export default class ListOperatorPolicies extends ListCommand<typeof ListOperato
   static override section = 'Policies'
   static override guides = ['parameters']
   static override access = 'the management tag and access to the virtual host'
+  static override args = extensionColumnArgs
   static override flags = {...vhost, ...timeout}
   static override columns = policyColumns
 

@@ -1,4 +1,4 @@
-import {ListCommand} from '../cli/base/list.js'
+import {extensionColumnArgs, ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {type Stringified, stringifiedColumn, stringifyField} from '../cli/views/stringified.js'
 import * as parameters from '../client/api/parameters.js'
@@ -14,6 +14,7 @@ export default class ListParameters extends ListCommand<typeof ListParameters, P
   static override section = 'Parameters'
   static override guides = ['parameters']
   static override access = 'the policymaker tag and access to the virtual host'
+  static override args = extensionColumnArgs
   static override flags = {...vhost, ...timeout}
   static override columns = {...fields<Parameter>()('component', 'name'), value: stringifiedColumn('value')}
   static override key = ['component', 'name']

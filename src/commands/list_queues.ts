@@ -81,8 +81,12 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
   /** rabbitmqctl leaves the counts of an unavailable queue empty. A terminal shows the queue's state instead. */
   protected override row(names: readonly string[], queue: queues.Queue): Row {
     let row = super.row(names, queue)
-    // No other column is a map.
-    if (this.#printsEmptyPolicyAsList) row = row.map(([name, value]) => [name, value instanceof TermMap ? [] : value])
+    // Only an empty definition is a map.
+    if (this.#printsEmptyPolicyAsList)
+      row = row.map(([name, value]) => [
+        name,
+        name === 'effective_policy_definition' && value instanceof TermMap ? [] : value,
+      ])
     // rabbitmqctl has only the total of such a queue.
     if (queue.type === mqttQos0Type && this.printer.formatterName !== 'aligned')
       return row.map(([name, value]) => [name, /^(messages_|consumers)/.test(name) ? null : value])

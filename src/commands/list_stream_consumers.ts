@@ -3,7 +3,7 @@ import {vhost} from '../cli/parser/flags.js'
 import {streamColumns} from '../cli/views/streams.js'
 import * as streams from '../client/api/streams/index.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
-import {type Columns, column, fields, fromAtoms} from '../output/columns.js'
+import {type Columns, column, fields, fromAtoms, withKeys} from '../output/columns.js'
 
 type Consumer = streams.StreamConsumer
 
@@ -24,7 +24,8 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
   static override flags = {...vhost, ...verboseFlag}
   static override defaultFormatter = 'pretty_table' as const
   static override columns = {
-    ...fields<Consumer>()('subscription_id', 'offset', 'offset_lag', 'credits', 'active', 'properties'),
+    ...fields<Consumer>()('subscription_id', 'offset', 'offset_lag', 'credits', 'active'),
+    ...withKeys(fields<Consumer>()('properties')),
     ...fields<Consumer>(fromAtoms)('activity_status'),
     messages_consumed: column<Consumer>(['consumed'], ({consumed}) => consumed),
     ...streamColumns,

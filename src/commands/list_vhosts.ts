@@ -24,6 +24,7 @@ export default class ListVhosts extends ListCommand<typeof ListVhosts, Vhost> {
 
   /** As in rabbitmqctl, a column without a value is left out of both the row and the header. */
   protected override row(names: readonly string[], vhost: Vhost) {
-    return super.row(names, vhost).filter(([, value]) => value !== null || this.printer.isPlain)
+    const row = super.row(names, vhost)
+    return this.isOwnFormat ? row : row.filter(([name, value]) => value !== null || !(name in vhostColumns))
   }
 }

@@ -1,7 +1,7 @@
 import {compareBytes} from '../lib/byte_order.js'
 import {amqpTable, atom, atoms, jsonToTerm, propertyList, type Row, type Term, TermMap} from '../lib/erlang/term.js'
 import {UnknownColumns} from '../lib/errors.js'
-import type {Json, JsonObject} from '../lib/json.js'
+import {isObject, type Json, type JsonObject} from '../lib/json.js'
 import {formatCell} from './cell.js'
 
 /** A column of a list: the response fields that it requires, and how to convert them to a term. */
@@ -11,6 +11,8 @@ export interface Column<R> {
   readonly read: (item: R) => Term
   /** Replaces `read` in --json and YAML, if that gives an Erlang shape. Filters and --sort always use `read`. */
   readonly readPlain?: (item: R) => Term
+  /** Returns the object whose keys are columns too, such as `arguments.x-max-length`. See `findColumn`. */
+  readonly readTable?: (item: R) => unknown
   /** The name of the column to suggest instead. Set only if the API cannot provide this one. */
   readonly nearest?: string
   /** Whether rabbitmqctl prints Erlang process IDs here. The API lacks them, so rmqctl prints another value. */
@@ -55,12 +57,38 @@ export const reshapedFields =
       readPlain: (item: R) => jsonToTerm((item[name] ?? null) as Json),
     }))
 
+/** Offers the keys of each column's field as columns. The field must have the name of the column. */
+export const withKeys = <K extends string, R>(columns: Record<K, Column<R>>): Record<K, Column<R>> =>
+  buildRecord(Object.keys(columns) as K[], (name) => ({...columns[name], readTable: (item: R) => getField(item, name)}))
+
+/** Finds a column by its name, or by that of a table column and a key, such as `client_properties.capabilities.basic.nack`. */
+export function findColumn(columns: Columns<never>, name: string): Column<never> | undefined {
+  if (Object.hasOwn(columns, name)) return columns[name]
+  const [, tableName = '', key = ''] = /^([^.]+)\.(.+)$/s.exec(name) ?? []
+  const table = columns[tableName]
+  if (!table?.readTable) return undefined
+  const read = (item: never) => fromJson(findKey(table.readTable?.(item), key))
+  // The whole table is requested, because the API takes every dot for a level of nesting.
+  return {requiredFields: table.requiredFields, read, isExtension: true}
+}
+
+/** A dot in `path` either belongs to a key or separates two. The whole path is tried as a key first. */
+function findKey(table: unknown, path: string): Json | undefined {
+  if (!isObject(table)) return undefined
+  if (Object.hasOwn(table, path)) return table[path]
+  return Object.keys(table)
+    .filter((key) => path.startsWith(`${key}.`))
+    .map((key) => findKey(table[key], path.slice(key.length + 1)))
+    .find((value) => value !== undefined)
+}
+
 /** Defines a column for an AMQP table, such as `arguments`. */
 export const tableColumn = <K extends string>(name: K): Column<{[key in K]?: JsonObject | undefined}> => ({
   requiredFields: [name],
   read: ({[name]: table}) => (table ? amqpTable(table) : null),
   // Some versions report an empty table as `[]`.
   readPlain: ({[name]: table}) => (table ? propertyList(table) : null),
+  readTable: (item) => item[name],
 })
 
 /** Marks columns for which the API reports a missing value as `undefined`, so that --json and YAML print `null`. */
@@ -101,9 +129,9 @@ export const displayAs = <K extends string, R>(
  *
  * @throws UsageError for unknown columns
  */
-export function parseColumnNames(columns: Readonly<Record<string, unknown>>, args: readonly string[]): string[] {
+export function parseColumnNames(columns: Columns<never> | Record<string, true>, args: readonly string[]): string[] {
   const names = [...new Set(args.flatMap((word) => word.split(',')).map((name) => name.trim()))].filter(Boolean)
-  const unknownNames = names.filter((name) => !Object.hasOwn(columns, name)).sort(compareBytes)
+  const unknownNames = names.filter((name) => !findColumn(columns as Columns<never>, name)).sort(compareBytes)
   if (unknownNames.length > 0) throw new UnknownColumns(unknownNames)
   return names
 }
@@ -117,8 +145,8 @@ export const readCell = (column: Column<never> | undefined, item: unknown): Term
 /** @param isPlain see `Printer.isPlain` */
 export const toRow = (columns: Columns<never>, names: readonly string[], item: unknown, isPlain = false): Row =>
   names.map((name) => {
-    const readPlain = isPlain && columns[name]?.readPlain
-    return [name, readPlain ? readPlain(item as never) : readCell(columns[name], item)]
+    const column = findColumn(columns, name)
+    return [name, isPlain && column?.readPlain ? column.readPlain(item as never) : readCell(column, item)]
   })
 
 /** Converts a string or a list of strings to Erlang atoms, for values such as a node name, a type or a state. */

@@ -9,7 +9,7 @@ import {
   maxOf,
 } from '../lib/numbers.js'
 import {formatCell} from './cell.js'
-import type {DisplayFormat} from './columns.js'
+import {type DisplayFormat, findColumn} from './columns.js'
 import type {FormatOptions} from './formatters/formatter.js'
 import {truncateCells} from './layout.js'
 import {escapeLineForTerminal} from './terminal.js'
@@ -37,7 +37,10 @@ export const toDisplayColumns = (rows: readonly Row[], options: FormatOptions): 
 
 function toDisplayColumn(name: string, terms: Term[], {headers, list, terminal}: FormatOptions): DisplayColumn {
   const escapeCell = terminal ? escapeLineForTerminal : (text: string) => text
-  const {displayFormat, requiredFields} = list?.columns[name] ?? {displayFormat: 'exact', requiredFields: []}
+  const {displayFormat, requiredFields} = (list && findColumn(list.columns, name)) ?? {
+    displayFormat: 'exact',
+    requiredFields: [],
+  }
   const texts = terms.map((term) => escapeCell(formatForDisplay(term, displayFormat)))
   // A column of numbers may have empty cells.
   const isNumeric = terms.some(isNumber) && terms.every((term) => term === null || term === '' || isNumber(term))

@@ -68,7 +68,9 @@ function truncate(text: string): string {
 
 function formatMetric({label, value, unit, warning, critical}: Metric): string {
   const quantity = value === 'unknown' ? 'U' : `${value}${unit ?? ''}`
-  return `${label}=${quantity};${formatRange(warning, value)};${formatRange(critical, value)}`.replace(/;+$/, '')
+  // The key of a table may have any character.
+  const name = label.replaceAll(/[^\w.-]/g, '_')
+  return `${name}=${quantity};${formatRange(warning, value)};${formatRange(critical, value)}`.replace(/;+$/, '')
 }
 
 /** Formats a threshold in the range syntax of Nagios. `10` is from 0 to 10, `~:10` at most 10, and `2:` at least 2. */

@@ -57,8 +57,4 @@ describe('list_operator_policies', () => {
       stderr: "Virtual host 'orders' does not exist\n",
     })
   })
-
-  it('refuses columns', async () => {
-    expect(await run(...argv, 'name')).toMatchObject({exitCode: 64})
-  })
 })

@@ -98,10 +98,4 @@ describe('list_policies', () => {
     mockWhoami(['policymaker'])
     expect(await run('-q', 'list_policies', '-p', '..')).toMatchObject({exitCode: 77})
   })
-
-  it('refuses columns', async () => {
-    const {exitCode, stderr} = await run(...argv, 'name')
-    expect(exitCode).toBe(64)
-    expect(stderr).toMatch(/^Error: too many arguments\.\n/)
-  })
 })

@@ -37,6 +37,11 @@ export interface PluginColumnSets {
 /** The argument of lists whose columns can be chosen: `name messages` or `name,messages`. */
 export const columnArgs = {column: Args.string({multiple: true, description: 'Columns to print, any of'})}
 
+/** Like `columnArgs`, for a list whose columns rabbitmqctl does not let the user choose. Compatibility mode refuses it. */
+export const extensionColumnArgs = {
+  column: Args.string({multiple: true, description: 'Columns to print (not in compatibility mode), any of'}),
+}
+
 interface Listing {
   /** The noun in the banner, such as `queues` in `Listing queues ...`. */
   subject: string
@@ -118,7 +123,10 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
       throw new UsageError('--vhost and --all-vhosts are mutually exclusive')
     if (this.flags['all-vhosts'] && !this.query.columns.vhost)
       throw new UsageError('--all-vhosts does not apply: these objects do not belong to a virtual host')
-    this.query.parseColumns((this.args as {column?: string[]}).column)
+    const {column: names = []} = this.args as {column?: string[]}
+    if (names.length > 0 && this.statics.args === extensionColumnArgs && this.invocation.tool.isCompatibilityMode)
+      throw UsageError.tooManyArguments()
+    this.query.parseColumns(names)
   }
 
   /** The words for the banner and for the text that replaces an empty table; `undefined` for no banner. */
@@ -266,6 +274,11 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     const {growsWithTopology} = this.statics
     const conditions = this.query.selection?.conditions ?? []
     yield* listInAllVhosts(this.client, {list, growsWithTopology, conditions, onOmitted})
+  }
+
+  /** Whether rabbitmqctl lacks the output format, so that rows need not imitate its omissions. */
+  protected get isOwnFormat(): boolean {
+    return this.printer.isPlain || ['aligned', 'markdown'].includes(this.printer.formatterName)
   }
 
   protected row(names: readonly string[], item: R): Row {

@@ -6,7 +6,7 @@ import {propertyList} from '../../lib/erlang/term.js'
 import type {JsonObject} from '../../lib/json.js'
 import type {NamedPolicy, Policy} from '../../model/policy.js'
 import {findTypos} from '../../operations/definitions/load/typos.js'
-import {type Columns, displayAs, fields} from '../../output/columns.js'
+import {type Columns, displayAs, fields, withKeys} from '../../output/columns.js'
 import type {Io} from '../../output/io.js'
 import {integer} from '../parser/flags.js'
 import type {JsonSource} from '../parser/json_source.js'
@@ -77,7 +77,7 @@ export const policyColumns = displayAs<string, ListedPolicy>('exact', {
 /** The columns of `list_policies_that_match` and the mirroring diagnostics, where `definition` is an Erlang term. */
 export const mirroringPolicyColumns = {
   ...fields<NamedPolicy>()('vhost', 'name', 'pattern', 'apply-to'),
-  ...fields<NamedPolicy>((definition) => propertyList(definition as JsonObject))('definition'),
+  ...withKeys(fields<NamedPolicy>((definition) => propertyList(definition as JsonObject))('definition')),
   ...fields<NamedPolicy>()('priority'),
 } satisfies Columns<NamedPolicy>
 

@@ -3,7 +3,15 @@ import {compareBytes, selectByteComparator} from '../../lib/byte_order.js'
 import {isNumber, type Term} from '../../lib/erlang/term.js'
 import {UsageError} from '../../lib/errors.js'
 import {formatCell} from '../../output/cell.js'
-import {type Columns, column, getNestedField, parseColumnNames, readCell, vhostColumn} from '../../output/columns.js'
+import {
+  type Columns,
+  column,
+  findColumn,
+  getNestedField,
+  parseColumnNames,
+  readCell,
+  vhostColumn,
+} from '../../output/columns.js'
 import type {listFlags} from '../parser/flags.js'
 import {parseSelection, type Selection} from '../views/conditions.js'
 
@@ -64,7 +72,11 @@ export class ListQuery {
   getRequiredFields(names: readonly string[]): string[] {
     const {columns, selection} = this
     const filterColumn = this.vhostFilter === undefined ? undefined : columns.vhost
-    const read = [filterColumn, selection, ...[this.#flags.sort ?? '', ...names].map((name) => columns[name])]
+    const read = [
+      filterColumn,
+      selection,
+      ...[this.#flags.sort ?? '', ...names].map((name) => findColumn(columns, name)),
+    ]
     return [...new Set([this.#definition.key, ...read.map((each) => each?.requiredFields ?? [])].flat())]
   }
 
@@ -82,7 +94,7 @@ export class ListQuery {
    * if the API lacks nothing, or if a column is an extension.
    */
   findLimitation(names: readonly string[]): string | undefined {
-    if (names.some((name) => this.columns[name]?.isExtension)) return undefined
+    if (names.some((name) => findColumn(this.columns, name)?.isExtension)) return undefined
     const hasPids = names.some((name) => this.columns[name]?.isPidSubstitute)
     return this.describeUnavailable(names) ?? (hasPids ? 'has no process IDs' : undefined)
   }
@@ -117,7 +129,7 @@ export class ListQuery {
   /** Applies --sort, --reverse and --limit. @param items in their natural order, which breaks ties */
   sortAndLimit<R>(items: readonly R[]): R[] {
     const {sort = '', reverse, limit} = this.#flags
-    const sortColumn = this.columns[sort]
+    const sortColumn = findColumn(this.columns, sort)
     if (!sortColumn) return (reverse ? items.toReversed() : items).slice(0, limit)
     const entries = items.map((item) => ({item, value: readCell(sortColumn, item)}))
     entries.sort((one, other) => compare(one.value, other.value, reverse ? -1 : 1))
@@ -125,9 +137,11 @@ export class ListQuery {
   }
 }
 
-/** Compares two cells for --sort. `null` comes last in both directions. */
+/** Compares two cells for --sort. `null` comes last in both directions. A key may have numbers and text, and numbers are less. */
 function compare(one: Term, other: Term, direction: 1 | -1): number {
   if (one === null || other === null) return Number(one === null) - Number(other === null)
   if (isNumber(one) && isNumber(other)) return direction * (one < other ? -1 : Number(one > other))
-  return direction * compareBytes(formatCell(one), formatCell(other))
+  return (
+    direction * (Number(isNumber(other)) - Number(isNumber(one)) || compareBytes(formatCell(one), formatCell(other)))
+  )
 }

@@ -1,12 +1,12 @@
 import {parseAgeMs, parseDateMs} from '../../lib/dates.js'
 import {isNumber, type Term} from '../../lib/erlang/term.js'
-import {ToolError, UsageError} from '../../lib/errors.js'
+import {ToolError, UnknownColumns, UsageError} from '../../lib/errors.js'
 import {formatApproximateDuration} from '../../lib/numbers.js'
 import {shellQuote} from '../../lib/shell_quote.js'
 import {toClause} from '../../lib/text.js'
 import {compileFilterPattern} from '../../model/byte_pattern.js'
 import {formatCell} from '../../output/cell.js'
-import {type Column, type Columns, parseColumnNames, readCell} from '../../output/columns.js'
+import {type Column, type Columns, findColumn, readCell} from '../../output/columns.js'
 import {getUnitBytes} from './units.js'
 
 /** A condition on a column, such as `messages<=1000`. */
@@ -25,7 +25,7 @@ export interface Condition {
 }
 
 /** Matches a column, an operator and a value. It also captures any whitespace before and after the operator. */
-const conditionPattern = /^([\w.-]+)(\s*)(!=|<=|>=|=|<|>|~)(\s*)(.*)$/s
+const conditionPattern = /^([\w-]+(?:\.[^!<>=~]*?)?)(\s*)(!=|<=|>=|=|<|>|~)(\s*)(.*)$/s
 
 const emptyValuePattern = '^$'
 
@@ -36,9 +36,9 @@ function splitCondition(text: string, columns: Columns<never>): {column: string;
     throw new UsageError(
       `'${text}' is not a valid condition: write it as column=value, such as messages=0, or in quotes such as 'messages<10'`,
     )
-  parseColumnNames(columns, [column])
-  const {nearest} = columns[column] ?? {}
-  if (nearest) throw new UsageError(`the management API has no ${column}`)
+  const definition = findColumn(columns, column)
+  if (!definition) throw new UnknownColumns([column])
+  if (definition.nearest) throw new UsageError(`the management API has no ${column}`)
   // A shell variable may be empty by mistake.
   if (operand === '')
     throw new UsageError(`'${text}' has no value: to find empty ones, write '${column}~${emptyValuePattern}'`)
@@ -196,13 +196,16 @@ export class Selection {
 
   /** The response fields that the conditions read. */
   get requiredFields(): string[] {
-    return this.conditions.flatMap(({column, allNames}) => (allNames ?? this.#columns[column])?.requiredFields ?? [])
+    return this.conditions.flatMap(
+      ({column, allNames}) => (allNames ?? findColumn(this.#columns, column))?.requiredFields ?? [],
+    )
   }
 
   /** Returns an explanation for each condition that an item violates. */
   listViolations(item: unknown): string[] {
     return this.conditions.flatMap(
-      ({column, allNames, findViolation}) => findViolation(readCell(allNames ?? this.#columns[column], item)) ?? [],
+      ({column, allNames, findViolation}) =>
+        findViolation(readCell(allNames ?? findColumn(this.#columns, column), item)) ?? [],
     )
   }
 

@@ -13,4 +13,5 @@ export const stringifiedColumn = <K extends string>(field: K): Column<Stringifie
   requiredFields: [field],
   read: ({json}) => json,
   readPlain: (item) => jsonToTerm(item[field] as Json),
+  readTable: (item) => item[field],
 })
