@@ -25,7 +25,7 @@ import {
 } from '../model/queue_counts.js'
 import {formatCell} from '../output/cell.js'
 import type {CheckResult} from '../output/check_result.js'
-import {findColumn, readCell} from '../output/columns.js'
+import {findColumn, readKnownCell} from '../output/columns.js'
 import type {Metric, Range} from '../output/nagios.js'
 
 const limitFlag = (summary: string) => repeatable({helpValue: '<column=number>', summary})
@@ -114,12 +114,13 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     if (!found) return fail(`there is no queue ${subject}.`)
     if (outage && isAvailable(outage))
       return {...fail(`queue ${subject} may be the one that is unresponsive.`), status: 'UNKNOWN'}
-    const queue = outage ? withOutageState(outage) : await this.#withListedConsumers(found, fields)
+    const queue = outage ? withOutageState({...found, ...outage}) : await this.#withListedConsumers(found, fields)
     const metrics = async () => {
       const totals = outage ? undefined : await queues.find(client, vhost, name, totalFields)
       return toQueueMetrics(queue, totals, warning, critical)
     }
-    if (outage && !critical.requiredFields.includes('state')) return {...fail(`${describeOutage(outage)}.`), metrics}
+    if (outage && !critical.conditions.some(({column}) => column === 'state'))
+      return {...fail(`${describeOutage(outage)}.`), metrics}
     const [violations, warnings] = [critical, warning].map((limits) => limits.listViolations(queue).join('; '))
     if (violations) return {...fail(`queue ${subject}: ${violations}.`), metrics}
     const reliesOnNoConsumers = reliesOnZero(queue, [...critical.conditions, ...warning.conditions])
@@ -158,7 +159,7 @@ function toQueueMetrics(queue: Queue, totals: Queue | undefined, warning: Select
   const values = new Map<string, Metric['value']>()
   for (const column of totalFields) values.set(column, totals ? countOf(totals, column) : 'unknown')
   for (const {column, isNumeric} of [...critical.conditions, ...warning.conditions]) {
-    const value = readCell(findColumn(queueColumns, column), queue)
+    const value = readKnownCell(findColumn(queueColumns, column), queue)
     if (isNumeric) values.set(column, isNumber(value) ? Number(formatCell(value)) : 'unknown')
   }
   return [...values].map(([label, value]) => ({

@@ -157,7 +157,8 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   /** Only classic queues support `if-empty` and `if-unused`. */
   async #removeSelected({vhost, name, type}: queues.Queue, client: HttpClient) {
     const conditions: queues.DeleteCondition[] = []
-    if (this.#selectsZeroIn('messages', 'messages_ready')) conditions.push('if-empty')
+    if (this.#selectsZeroIn('messages', 'messages_ready', 'message_bytes', 'message_bytes_ready'))
+      conditions.push('if-empty')
     if (this.#selectsZeroIn('consumers')) conditions.push('if-unused')
     try {
       await queues.remove(client, vhost, name, type === 'classic' ? conditions : [])

@@ -1,8 +1,15 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import * as nodeSummaries from '../client/api/nodes/summaries.js'
-import {type Columns, displayAs, fields, fromAtoms, fromJson, reshapedFields} from '../output/columns.js'
+import {type Columns, displayAs, fields, fromAtoms, fromJson, mayBeUnknown, reshapedFields} from '../output/columns.js'
 
 type Node = nodeSummaries.NodeSummary
+
+// An empty cell would look like a node without alarms.
+const columns = {
+  ...reshapedFields<Node>((value) => fromJson(value ?? 'unknown'))('name', 'version', 'state', 'maintenance'),
+  ...reshapedFields<Node>((value) => fromAtoms(value ?? 'unknown'))('alarms'),
+  ...displayAs('duration', fields<Node>()('uptime')),
+} satisfies Columns<Node>
 
 export default class ListNodes extends ListCommand<typeof ListNodes, Node> {
   static override isExtension = true
@@ -18,12 +25,13 @@ export default class ListNodes extends ListCommand<typeof ListNodes, Node> {
   static override guides = ['clustering']
   static override access = 'the monitoring tag'
   static override args = columnArgs
-  // An empty cell would look like a node without alarms.
-  static override columns = {
-    ...reshapedFields<Node>((value) => fromJson(value ?? 'unknown'))('name', 'version', 'state', 'maintenance'),
-    ...reshapedFields<Node>((value) => fromAtoms(value ?? 'unknown'))('alarms'),
-    ...displayAs('duration', fields<Node>()('uptime')),
-  } satisfies Columns<Node>
+  static override columns = mayBeUnknown<string, Node>(columns, ({requiredFields: [field]}) => ({
+    requiredFields: [],
+    explain(node) {
+      if (node[field as keyof Node] !== undefined) return undefined
+      return node.state === 'down' ? 'is down' : 'does not report it'
+    },
+  }))
 
   protected readonly listing = {subject: 'nodes'}
 

@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import {queueColumns} from '../cli/views/queues.js'
+import {classicColumns, queueColumns} from '../cli/views/queues.js'
 import {fetchListedCounts} from '../client/api/consumers.js'
 import {awaitConsumers} from '../client/api/new_consumers.js'
 import * as queues from '../client/api/queues/index.js'
@@ -68,14 +68,27 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
   protected override async items(requiredFields: string[], vhost: string | undefined) {
     const listedCounts = requiredFields.includes('consumers') && prefetch(fetchListedCounts(this.client, vhost))
     const listed = await this.#listFiltered(vhost === undefined ? [...requiredFields, 'vhost'] : requiredFields, vhost)
-    const hasCounts = requiredFields.some((field) => /^(message|consumer|memory)/.test(field))
-    for (const [name, group] of groupBy(listed, (queue) => vhost ?? queue.vhost)) {
-      const warning = describeUnknownCounts(group, name)
-      if (warning && hasCounts && !requiredFields.includes('state')) this.warn(warning)
-    }
     const withRates = await withZeroRates(this.client, listed, requiredFields, 'consumers')
     const counted = listedCounts ? withRates.map(await listedCounts) : withRates
-    return queues.withLeaders(this.client, counted, requiredFields)
+    const items = await queues.withLeaders(this.client, counted, requiredFields)
+    this.#warnOfMissingValues(items, requiredFields, vhost)
+    return items
+  }
+
+  #warnOfMissingValues(items: queues.Queue[], fields: string[], vhost: string | undefined) {
+    const {query} = this
+    const {sort = ''} = this.flags
+    if (sort.startsWith('message_bytes') && query.filter(items.filter(({type}) => type === 'stream')).length > 0)
+      this.io.warnOnce(
+        `Note: streams report no ${sort}, so they are sorted last. describe_queue shows their segments.`,
+        this.io,
+      )
+    const hasCounts = fields.some((field) => /^(message|consumer|memory)/.test(field))
+    // The base class names the queues whose unknown values affect the selection or the order.
+    if (!hasCounts || fields.includes('state') || query.dependsOnUnknown) return
+    const unavailable = query.filter(items.filter((queue) => !isAvailable(queue)))
+    for (const [name, group] of groupBy(unavailable, (queue) => vhost ?? queue.vhost))
+      this.warn(String(describeUnknownCounts(group, name)))
   }
 
   /** rabbitmqctl leaves the counts of an unavailable queue empty. A terminal shows the queue's state instead. */
@@ -87,11 +100,18 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
         name,
         name === 'effective_policy_definition' && value instanceof TermMap ? [] : value,
       ])
-    // rabbitmqctl has only the total of such a queue.
-    if (queue.type === mqttQos0Type && this.printer.formatterName !== 'aligned')
-      return row.map(([name, value]) => [name, /^(messages_|consumers)/.test(name) ? null : value])
+    if (!this.isOwnFormat) return queue.type === 'classic' ? row : row.map((cell) => this.#imitateCell(cell, queue))
     if (isAvailable(queue) || this.printer.formatterName !== 'aligned' || names.includes('state')) return row
-    return row.map(([name, value]) => [name, /^(messages|consumers)/.test(name) ? queue.state : value])
+    return row.map(([name, value]) => [name, /^(messages|message_bytes|consumers)/.test(name) ? queue.state : value])
+  }
+
+  /** Empties a cell of a queue that is not classic, if rabbitmqctl does. It has only the total of an MQTT queue. */
+  #imitateCell([name, value]: Row[number], {type}: queues.Queue): Row[number] {
+    const isOmitted = classicColumns.includes(name) || (type === mqttQos0Type && /^(messages_|consumers)/.test(name))
+    if (!isOmitted) return [name, value]
+    if (value && this.query.testedColumns.includes(name))
+      this.io.warnOnce(`Note: like rabbitmqctl, this format omits the ${name} of ${type} queues: add --json.`, this.io)
+    return [name, null]
   }
 
   async #listFiltered(requiredFields: string[], vhost: string | undefined) {
@@ -104,7 +124,8 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
       const all = await queues.list(this.client, vhost, [...requiredFields, 'node', 'leader'], options)
       return all.filter((queue) => (queue.leader ?? queue.node) === node)
     }
-    if (online === offline) return queues.list(this.client, vhost, requiredFields, {...options, isForDisplay: true})
+    if (online === offline)
+      return queues.list(this.client, vhost, requiredFields, {...options, isForDisplay: !this.query.dependsOnUnknown})
     const all = await queues.list(this.client, vhost, [...requiredFields, 'state'], options)
     return all.filter((queue) => (queue.state === 'down') === !online)
   }

@@ -13,6 +13,8 @@ export interface Column<R> {
   readonly readPlain?: (item: R) => Term
   /** Returns the object whose keys are columns too, such as `arguments.x-max-length`. See `findColumn`. */
   readonly readTable?: (item: R) => unknown
+  /** Set if a value can be unknown, as opposed to absent. Conditions and --sort then disregard what `read` returns. */
+  readonly unknown?: UnknownValues<R> | undefined
   /** The name of the column to suggest instead. Set only if the API cannot provide this one. */
   readonly nearest?: string
   /** Whether rabbitmqctl prints Erlang process IDs here. The API lacks them, so rmqctl prints another value. */
@@ -22,6 +24,16 @@ export interface Column<R> {
   /** The list of all names of an item, which --match tests in place of this column. */
   readonly allNames?: Column<R>
 }
+
+export interface UnknownValues<R> {
+  /** The further fields that `explain` reads. They are requested only for a column that is tested or sorted by. */
+  readonly requiredFields: readonly string[]
+  /** Says why an item's value is unknown, in words that follow its name, such as `is down`; `undefined` if it is known. */
+  readonly explain: (item: R) => string | undefined
+}
+
+/** The reason why the values of a new object are unknown. A busy broker always has such objects. */
+export const noStatisticsYet = 'has no statistics yet'
 
 /**
  * How a terminal displays a value: `size` (bytes) as `62 MB`, `rate` with one decimal, `time` (milliseconds) as a date,
@@ -69,7 +81,7 @@ export function findColumn(columns: Columns<never>, name: string): Column<never>
   if (!table?.readTable) return undefined
   const read = (item: never) => fromJson(findKey(table.readTable?.(item), key))
   // The whole table is requested, because the API takes every dot for a level of nesting.
-  return {requiredFields: table.requiredFields, read, isExtension: true}
+  return {requiredFields: table.requiredFields, read, unknown: table.unknown, isExtension: true}
 }
 
 /** A dot in `path` either belongs to a key or separates two. The whole path is tried as a key first. */
@@ -123,6 +135,25 @@ export const displayAs = <K extends string, R>(
   displayFormat: DisplayFormat,
   columns: Record<K, Column<R>>,
 ): Record<K, Column<R>> => buildRecord(Object.keys(columns) as K[], (name) => ({...columns[name], displayFormat}))
+
+/** Declares for each column when its value is unknown. */
+export const mayBeUnknown = <K extends string, R>(
+  columns: Record<K, Column<R>>,
+  define: (column: Column<R>) => UnknownValues<R> | undefined,
+): Record<K, Column<R>> =>
+  buildRecord(Object.keys(columns) as K[], (name) => ({...columns[name], unknown: define(columns[name])}))
+
+/** Returns the fields that a condition on a column, or sorting by it, needs. */
+export const listTestedFields = (column: Column<never> | undefined): string[] =>
+  [column?.requiredFields ?? [], column?.unknown?.requiredFields ?? []].flat()
+
+/** See `UnknownValues.explain`. */
+export const explainUnknown = (column: Column<never> | undefined, item: unknown): string | undefined =>
+  column?.unknown?.explain(item as never)
+
+/** Like `readCell`, but returns `null` for an unknown value, even if the API still has the last one. */
+export const readKnownCell = (column: Column<never> | undefined, item: unknown): Term =>
+  explainUnknown(column, item) === undefined ? readCell(column, item) : null
 
 /**
  * Parses column names from the command line, separated by spaces or commas, and removes duplicates.

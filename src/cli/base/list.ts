@@ -5,15 +5,16 @@ import type {FlagInput} from '@oclif/core/interfaces'
 import {nodeSupports} from '../../client/api/versions.js'
 import {groupValues} from '../../lib/collections.js'
 import {type Row, rowToTerm} from '../../lib/erlang/term.js'
-import {UsageError} from '../../lib/errors.js'
+import {ToolError, UsageError} from '../../lib/errors.js'
 import type {Capability} from '../../model/capabilities.js'
-import {type Columns, toRow} from '../../output/columns.js'
+import {type Columns, noStatisticsYet, toRow} from '../../output/columns.js'
 import type {Context} from '../../output/context.js'
 import type {ListPart} from '../../output/formatters/formatter.js'
 import {type FormatterName, loadFormatter} from '../../output/formatters/index.js'
 import {assertComplete, listInAllVhosts} from '../lists/all_vhosts.js'
 import {explainEmptyList} from '../lists/empty_list.js'
 import {type ListFlags, ListQuery} from '../lists/list_query.js'
+import {type UnknownRow, warnOfUnknownRows} from '../lists/unknown_rows.js'
 import type {Effect} from '../parser/command_class.js'
 import {listFlags, timeout} from '../parser/flags.js'
 import {ApiCommand, type ApiFlags} from './api.js'
@@ -108,6 +109,8 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   protected readonly columnSets?: PluginColumnSets
   #omittedVhosts: string[] = []
   #printedColumns: string[] = []
+  /** The rows with an unknown value that the list omits, and those that it sorts last. */
+  #unknownRows: Record<'omitted' | 'last', UnknownRow[]> = {omitted: [], last: []}
 
   protected override get statics() {
     return this.ctor as typeof ListCommand
@@ -151,7 +154,8 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   }
 
   protected override get sizeAdvice(): string[] {
-    return [...(this.statics.args?.column ? ['request fewer columns'] : []), ...super.sizeAdvice]
+    const selectsFields = this.statics.args?.column && this.statics.args !== extensionColumnArgs
+    return [...(selectsFields ? ['request fewer columns'] : []), ...super.sizeAdvice]
   }
 
   /** RabbitMQ's CLI tools ignore --vhost for a cluster-wide list. */
@@ -176,12 +180,19 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
   }
 
   protected override async work(): Promise<void> {
+    this.#unknownRows = {omitted: [], last: []}
     await this.#printList()
+    const {omitted, last} = this.#unknownRows
+    // A watch has no exit code to report an omission with.
+    const isWatch = this.flags.watch !== undefined
+    warnOfUnknownRows(this.io, last, 'sorted last')
+    warnOfUnknownRows(this.io, omitted, 'not listed')
     await this.assertComplete().catch((error) => {
-      // A watch has no exit code to report it with.
-      if (this.flags.watch === undefined) throw error
+      if (!isWatch) throw error
       this.warn(error.message)
     })
+    if (!isWatch && omitted.some(({reason}) => reason !== noStatisticsYet))
+      throw new ToolError('the list may be incomplete.', 'partial')
   }
 
   /** @throws ToolError (3) if the printed list is known to omit objects that the user cannot see */
@@ -211,8 +222,12 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     const isOneOff = this.flags.watch === undefined && !this.isReportPart
     if (isOneOff) await this.awaitNewItems?.(fields, query.isAllVhosts ? undefined : this.flags.vhost)
     const {unprinted, isContinued} = await this.#fetchAndPrintEarly(names, fields)
-    if (this.collect) return this.collect(unprinted)
     const items = query.sortAndLimit(unprinted)
+    // Such rows are sorted last, so --limit cuts them first.
+    const unranked = query.listUnranked(unprinted)
+    this.#unknownRows.last = unranked.splice(0, query.listUnranked(items).length)
+    this.#unknownRows.omitted = this.#unknownRows.omitted.concat(unranked)
+    if (this.collect) return this.collect(unprinted)
     if (items.length === 0) return this.#printEmptyList(names, fields)
     const unavailable = query.describeUnavailable(names)
     if (unavailable) this.warn(`the management API ${unavailable}; the values are left empty.`)
@@ -228,6 +243,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     const unprinted: R[] = []
     let isContinued = false
     for await (const batch of this.#fetchBatches(fields)) {
+      for (const row of query.listUndecided(batch)) this.#unknownRows.omitted.push(row)
       for (const item of query.sortByKey(query.filter(batch))) {
         if (canPrintEarly && unprinted.length === maxHeldItems) {
           await this.#printItems(names, unprinted.splice(0), {isContinued, isUnfinished: true})

@@ -99,6 +99,7 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
       vhost: statics.flags?.vhost && !flags['all-vhosts'] ? flags.vhost : undefined,
       isAllVhosts: flags['all-vhosts'] === true,
       printer: this.printer,
+      io: this.io,
     })
   }
 

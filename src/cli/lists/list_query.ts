@@ -4,16 +4,21 @@ import {isNumber, type Term} from '../../lib/erlang/term.js'
 import {UsageError} from '../../lib/errors.js'
 import {formatCell} from '../../output/cell.js'
 import {
+  type Column,
   type Columns,
   column,
+  explainUnknown,
   findColumn,
   getNestedField,
+  listTestedFields,
   parseColumnNames,
   readCell,
+  readKnownCell,
   vhostColumn,
 } from '../../output/columns.js'
 import type {listFlags} from '../parser/flags.js'
 import {parseSelection, type Selection} from '../views/conditions.js'
+import type {UnknownRow} from './unknown_rows.js'
 
 /** The static members of a `ListCommand` that define its columns and its order. */
 interface ListDefinition {
@@ -37,6 +42,7 @@ export class ListQuery {
   readonly selection: Selection | undefined
   /** The columns on the command line, if any. Set by `parseColumns`. */
   requestedColumns: string[] | undefined
+  readonly #sortColumn: Column<never> | undefined
   readonly #definition: ListDefinition
   readonly #flags: ListFlags
 
@@ -56,6 +62,7 @@ export class ListQuery {
       ...(this.isAllVhosts && {vhost: vhostColumn}),
       ...definition.columns,
     }
+    this.#sortColumn = findColumn(this.columns, flags.sort ?? '')
     if (match !== undefined || where !== undefined)
       this.selection = parseSelection({match, where}, this.columns, definition.nameColumn)
   }
@@ -72,12 +79,19 @@ export class ListQuery {
   getRequiredFields(names: readonly string[]): string[] {
     const {columns, selection} = this
     const filterColumn = this.vhostFilter === undefined ? undefined : columns.vhost
-    const read = [
-      filterColumn,
-      selection,
-      ...[this.#flags.sort ?? '', ...names].map((name) => findColumn(columns, name)),
-    ]
-    return [...new Set([this.#definition.key, ...read.map((each) => each?.requiredFields ?? [])].flat())]
+    const read = [filterColumn, selection, ...names.map((name) => findColumn(columns, name))]
+    const fields = read.flatMap((each) => each?.requiredFields ?? [])
+    return [...new Set([this.#definition.key, fields, listTestedFields(this.#sortColumn)].flat())]
+  }
+
+  /** The columns that are tested or sorted by. */
+  get testedColumns(): string[] {
+    return [...(this.selection?.conditions.map(({column}) => column) ?? []), this.#flags.sort ?? []].flat()
+  }
+
+  /** Whether an unknown value can keep a row from being selected or ranked. */
+  get dependsOnUnknown(): boolean {
+    return this.testedColumns.some((name) => findColumn(this.columns, name)?.unknown)
   }
 
   /** Names the columns that the API lacks, if any, in a phrase that completes "the management API …". */
@@ -100,9 +114,35 @@ export class ListQuery {
   }
 
   filter<R>(items: R[]): R[] {
-    const {columns, vhostFilter: vhost, selection} = this
-    const inVhost = vhost === undefined ? items : items.filter((item) => readCell(columns.vhost, item) === vhost)
+    const {selection} = this
+    const inVhost = this.#filterByVhost(items)
     return selection ? inVhost.filter((item) => selection.includes(item)) : inVhost
+  }
+
+  #filterByVhost<R>(items: R[]): R[] {
+    const {columns, vhostFilter: vhost} = this
+    return vhost === undefined ? items : items.filter((item) => readCell(columns.vhost, item) === vhost)
+  }
+
+  /** Lists the items that `filter` drops only because a value is unknown. */
+  listUndecided(items: unknown[]): UnknownRow[] {
+    const undecided = this.#filterByVhost(items).filter((item) => this.selection?.findUnknown(item))
+    return this.sortByKey(undecided).flatMap((item) => this.#toUnknownRow(item, this.selection?.findUnknown(item)))
+  }
+
+  /** Lists the items whose value for --sort is unknown. */
+  listUnranked(items: readonly unknown[]): UnknownRow[] {
+    const {sort: column = ''} = this.#flags
+    return items.flatMap((item) => {
+      const reason = explainUnknown(this.#sortColumn, item)
+      return reason === undefined ? [] : this.#toUnknownRow(item, {column, reason})
+    })
+  }
+
+  #toUnknownRow(item: unknown, unknown: Pick<UnknownRow, 'column' | 'reason'> | undefined): UnknownRow[] {
+    const read = (name: string) => formatCell(readCell(this.columns[name], item))
+    const vhost = this.isAllVhosts ? read('vhost') : undefined
+    return unknown ? [{...unknown, name: read(this.#definition.nameColumn), vhost}] : []
   }
 
   /** Sorts items in the list's default order: by its `key` fields and, with --all-vhosts, first by virtual host. */
@@ -128,10 +168,10 @@ export class ListQuery {
 
   /** Applies --sort, --reverse and --limit. @param items in their natural order, which breaks ties */
   sortAndLimit<R>(items: readonly R[]): R[] {
-    const {sort = '', reverse, limit} = this.#flags
-    const sortColumn = findColumn(this.columns, sort)
+    const {reverse, limit} = this.#flags
+    const sortColumn = this.#sortColumn
     if (!sortColumn) return (reverse ? items.toReversed() : items).slice(0, limit)
-    const entries = items.map((item) => ({item, value: readCell(sortColumn, item)}))
+    const entries = items.map((item) => ({item, value: readKnownCell(sortColumn, item)}))
     entries.sort((one, other) => compare(one.value, other.value, reverse ? -1 : 1))
     return entries.slice(0, limit).map(({item}) => item)
   }

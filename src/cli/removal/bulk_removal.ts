@@ -8,7 +8,9 @@ import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import {keyOf} from '../../model/topology.js'
 import {type Columns, readCell, toRow} from '../../output/columns.js'
 import {formatRows} from '../../output/formatters/aligned.js'
+import type {Io} from '../../output/io.js'
 import type {Printer} from '../../output/printer.js'
+import {warnOfUnknownRows} from '../lists/unknown_rows.js'
 import type {Selection} from '../views/conditions.js'
 import type {RemovalTargets} from './revalidate_removal.js'
 import {type RemovalOutcome, removeWithRevalidation, type SelectionSnapshot} from './revalidate_removal.js'
@@ -36,11 +38,13 @@ interface BulkRemovalOptions<R> {
   /** Whether the objects are those of several virtual hosts. `columns` then has `vhost`. */
   isAllVhosts: boolean
   printer: Printer
+  io: Io
 }
 
 /** Lists or removes the objects that --match and --where select. */
 export class BulkRemoval<R> {
   readonly #options: BulkRemovalOptions<R>
+  #hasWarned = false
 
   constructor(options: BulkRemovalOptions<R>) {
     this.#options = options
@@ -131,6 +135,7 @@ export class BulkRemoval<R> {
     const matching = all.filter((item) => selection.includes(item))
     const isProtected = (item: R) => isReserved(this.#nameOf(item)) || targets.isProtected?.(item) === true
     const selected = matching.filter((item) => !isProtected(item))
+    this.#warnOfUnknown(all.filter((item) => !isProtected(item)))
     return {
       takenAt,
       isPartial: named !== undefined,
@@ -138,6 +143,17 @@ export class BulkRemoval<R> {
       selected: new Map(selected.map((item) => [this.#keyOf(item), item])),
       protectedCount: matching.length - selected.length,
     }
+  }
+
+  /** Names the objects that only an unknown value keeps from being selected, once for the first snapshot. */
+  #warnOfUnknown(items: readonly R[]): void {
+    if (this.#hasWarned) return
+    this.#hasWarned = true
+    const rows = items.flatMap((item) => {
+      const unknown = this.#options.selection.findUnknown(item)
+      return unknown ? [{...unknown, name: this.#nameOf(item), vhost: this.#vhostOf(item)}] : []
+    })
+    warnOfUnknownRows(this.#options.io, rows, 'not selected')
   }
 
   get #nameColumn(): string {

@@ -11,14 +11,7 @@ import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import {mapConcurrently} from '../../lib/parallel.js'
 import {formatList, selectPlural} from '../../lib/text.js'
 import {countsFromStatistics} from '../../model/queue.js'
-import {
-  countOf,
-  describeMessages,
-  describeUnknownCounts,
-  isAvailable,
-  QueueUnavailable,
-  totalFields,
-} from '../../model/queue_counts.js'
+import {countOf, describeMessages, isAvailable, QueueUnavailable, totalFields} from '../../model/queue_counts.js'
 import {keyOf} from '../../model/topology.js'
 import type {ResourceRef} from '../../operations/state/counts.js'
 import {awaitExactCounts, type IdlePeriod, observeQueues, writeIfIdle} from '../../operations/state/idle_queues.js'
@@ -29,7 +22,7 @@ import {listSelectable} from './selectable.js'
 
 type Queue = queues.Queue
 
-const countColumns = /^(?:message(?:s|_bytes)|consumers)/
+const countColumns = /^(?:message(?:s|_bytes)|consumer)/
 
 /** Tells a user at a terminal which queue they may have meant. rabbitmqctl's error has no such hint. */
 export async function suggestQueue(client: HttpClient, io: Io, vhost: string, name: string): Promise<void> {
@@ -63,16 +56,9 @@ const withVhost = (listed: Queue[], vhost: string): Queue[] => listed.map((queue
 
 /** @param onlyVhost `undefined` for all virtual hosts */
 function createLister(client: HttpClient, onlyVhost: string | undefined, conditions: readonly Condition[]) {
-  const needsCounts = conditions.some(({column}) => countColumns.test(column))
-  const warnedVhosts = new Set<string>()
   let vhostNames = onlyVhost === undefined ? undefined : [onlyVhost]
   const listInVhost = async (vhost: string, fields: string[]) => {
     const listed = await consumers.listQueuesWithCounts(client, vhost, ['type', 'exclusive', ...fields])
-    const warning = needsCounts && !warnedVhosts.has(vhost) && describeUnknownCounts(listed, vhost)
-    if (warning) {
-      client.warn(warning)
-      warnedVhosts.add(vhost)
-    }
     return withVhost(listed, vhost)
   }
   return async (fields: string[]) => {

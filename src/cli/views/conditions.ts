@@ -6,7 +6,14 @@ import {shellQuote} from '../../lib/shell_quote.js'
 import {toClause} from '../../lib/text.js'
 import {compileFilterPattern} from '../../model/byte_pattern.js'
 import {formatCell} from '../../output/cell.js'
-import {type Column, type Columns, findColumn, readCell} from '../../output/columns.js'
+import {
+  type Column,
+  type Columns,
+  explainUnknown,
+  findColumn,
+  listTestedFields,
+  readCell,
+} from '../../output/columns.js'
 import {getUnitBytes} from './units.js'
 
 /** A condition on a column, such as `messages<=1000`. */
@@ -196,17 +203,27 @@ export class Selection {
 
   /** The response fields that the conditions read. */
   get requiredFields(): string[] {
-    return this.conditions.flatMap(
-      ({column, allNames}) => (allNames ?? findColumn(this.#columns, column))?.requiredFields ?? [],
+    return this.conditions.flatMap(({column, allNames}) =>
+      listTestedFields(allNames ?? findColumn(this.#columns, column)),
     )
   }
 
-  /** Returns an explanation for each condition that an item violates. */
+  /** Returns an explanation for each condition that an item violates. An unknown value violates every condition. */
   listViolations(item: unknown): string[] {
-    return this.conditions.flatMap(
-      ({column, allNames, findViolation}) =>
-        findViolation(readCell(allNames ?? findColumn(this.#columns, column), item)) ?? [],
-    )
+    return this.conditions.flatMap(({column, allNames, findViolation}) => {
+      const definition = allNames ?? findColumn(this.#columns, column)
+      if (explainUnknown(definition, item) !== undefined) return describeUnknownValue(column)
+      return findViolation(readCell(definition, item)) ?? []
+    })
+  }
+
+  /** Returns the first unknown value of an item that is excluded only because of unknown values. */
+  findUnknown(item: unknown): {column: string; reason: string} | undefined {
+    const unknown = this.conditions.flatMap(({column, allNames}) => {
+      const reason = explainUnknown(allNames ?? findColumn(this.#columns, column), item)
+      return reason === undefined ? [] : [{column, reason}]
+    })
+    return unknown.length > 0 && unknown.length === this.listViolations(item).length ? unknown[0] : undefined
   }
 
   includes(item: unknown): boolean {

@@ -1,4 +1,5 @@
 import type {Connection} from '../../client/api/connections/index.js'
+import {selectFields} from '../../client/data_sources.js'
 import {toAddressTerm} from '../../lib/erlang/address.js'
 import {type Term, Tuple} from '../../lib/erlang/term.js'
 import {
@@ -9,6 +10,8 @@ import {
   extension,
   fields,
   fromAtoms,
+  mayBeUnknown,
+  noStatisticsYet,
   paths,
   pidSubstitute,
   reshapedFields,
@@ -49,7 +52,7 @@ export const unavailableColumns = <K extends string>(...names: K[]) =>
 /** Converts `AMQP 0-9-1` to `{0,9,1}`. */
 const fromProtocol = (value: unknown): Term => new Tuple(String(value).match(/\d+/g)?.map(Number) ?? [])
 
-export const amqpConnectionColumns = {
+const amqpColumns = {
   name: connectionNameColumn,
   ...fields<Connection>()('user', 'vhost', 'ssl', 'auth_mechanism'),
   ...displayAs('exact', fields<Connection>()('port', 'peer_port')),
@@ -67,3 +70,14 @@ export const amqpConnectionColumns = {
   pid: connectionPidColumn,
   client_properties: connectionColumns.client_properties,
 } satisfies Columns<Connection>
+
+/** A connection without statistics has no protocol, and only the fields of connection tracking. */
+export const amqpConnectionColumns = mayBeUnknown<keyof typeof amqpColumns, Connection>(
+  amqpColumns,
+  ({requiredFields}) => {
+    const [field] = selectFields('connections', requiredFields, 'firstStatistics', 'statistics')
+    const explain = (connection: Connection) =>
+      connection.protocol || String(field) in connection ? undefined : noStatisticsYet
+    return field === undefined ? undefined : {requiredFields: [], explain}
+  },
+)

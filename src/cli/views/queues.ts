@@ -1,7 +1,10 @@
 import type {Queue} from '../../client/api/queues/index.js'
+import {hasCounts} from '../../client/api/queues/request.js'
+import {selectFields} from '../../client/data_sources.js'
 import {propertyList} from '../../lib/erlang/term.js'
-import {countOf} from '../../model/queue_counts.js'
+import {availabilityFields, countOf, describeState, isAvailable, mqttQos0Type} from '../../model/queue_counts.js'
 import {
+  type Column,
   type Columns,
   column,
   displayAs,
@@ -9,14 +12,24 @@ import {
   fields,
   fromAtoms,
   fromJson,
+  mayBeUnknown,
+  noStatisticsYet,
   paths,
   pidColumn,
+  splitNames,
   tableColumn,
+  type UnknownValues,
   unavailable,
 } from '../../output/columns.js'
 
-/** Defines columns that rabbitmqctl leaves empty for quorum queues and streams, even if the API has a value. */
-const classicFields = fields<Queue>((value, {type}) => (type === 'classic' ? fromJson(value) : null), 'type')
+/** The columns that rabbitmqctl leaves empty for quorum queues and streams, even if the API has a value. */
+export const classicColumns = splitNames(
+  'exclusive consumer_utilisation consumer_capacity messages_persistent messages_ready_ram messages_unacknowledged_ram',
+  'message_bytes message_bytes_ready message_bytes_unacknowledged message_bytes_persistent',
+)
+
+/** Defines one of the `classicColumns`. */
+const classicFields = fields<Queue>(fromJson, 'type')
 
 const countColumn = (field: 'messages_ready' | 'messages_unacknowledged' | 'consumers') =>
   column<Queue>([field], (queue) => {
@@ -27,7 +40,7 @@ const countColumn = (field: 'messages_ready' | 'messages_unacknowledged' | 'cons
 const mirrorPids = (field: 'slave_nodes' | 'synchronised_slave_nodes') =>
   pidColumn<Queue>([field], (queue) => queue[field])
 
-export const queueColumns = {
+const columns = {
   ...fields<Queue>()('name', 'durable', 'auto_delete', 'policy', 'operator_policy'),
   consumers: countColumn('consumers'),
   ...fields<Queue>()('messages'),
@@ -72,3 +85,25 @@ export const queueColumns = {
     fromAtoms(leader ?? (type === 'stream' ? node : null)),
   ),
 } satisfies Columns<Queue>
+
+/** The metadata store has the properties of a queue that is down. Only a running queue has counts and statistics. */
+function defineUnknownValues({requiredFields: fields, read}: Column<Queue>): UnknownValues<Queue> | undefined {
+  const unknownIf = (isNew: (queue: Queue) => boolean, requiredFields: readonly string[]) => ({
+    requiredFields,
+    explain: (queue: Queue) =>
+      isAvailable(queue) ? (isNew(queue) ? noStatisticsYet : undefined) : describeState(queue),
+  })
+  // A message count comes with the `availabilityFields`.
+  if (hasCounts(fields)) return unknownIf((queue) => read(queue) === null, [])
+  if (fields.includes('consumers')) return unknownIf((queue) => read(queue) === null, availabilityFields)
+  if (selectFields('queues', fields, 'statistics').length > 0) {
+    const isNew = (queue: Queue) => read(queue) === null && queue.memory === undefined && queue.type !== mqttQos0Type
+    return unknownIf(isNew, [...availabilityFields, 'memory'])
+  }
+  if (!fields.includes('operator_policy') && !fields.includes('effective_policy_definition')) return undefined
+  // Before 4.2.5, only the statistics have the policies that `withEffectivePolicies` cannot derive.
+  const {explain} = unknownIf(({type}) => type !== mqttQos0Type, [])
+  return {requiredFields: [], explain: (queue) => (queue.effective_policy_definition ? undefined : explain(queue))}
+}
+
+export const queueColumns = mayBeUnknown<keyof typeof columns, Queue>(columns, defineUnknownValues)
