@@ -1,47 +1,34 @@
 import * as Args from '@oclif/core/args'
+import * as Flags from '@oclif/core/flags'
 import {CheckCommand} from '../cli/base/check.js'
-import {repeatable, timeout, vhost} from '../cli/parser/flags.js'
-import {type Condition, limitsConsumers, parseSelection, type Selection} from '../cli/views/conditions.js'
+import {assertComplete, listInAllVhosts} from '../cli/lists/all_vhosts.js'
+import {listQueueItems} from '../cli/lists/queue_items.js'
+import {extensionFlags, repeatable, timeout, vhost} from '../cli/parser/flags.js'
+import {parseSelection, type Selection} from '../cli/views/conditions.js'
+import {checkQueues, mayBeUnresponsive, parseLimits, QueueLimits, toCheckResult} from '../cli/views/queue_check.js'
 import {queueColumns} from '../cli/views/queues.js'
 import * as consumers from '../client/api/consumers.js'
 import {awaitConsumers} from '../client/api/new_consumers.js'
 import type {Queue} from '../client/api/queues/index.js'
 import * as queues from '../client/api/queues/index.js'
-import {listUnavailable} from '../client/api/queues/unavailable.js'
+import {listUnavailable, withoutDrainedMembers} from '../client/api/queues/unavailable.js'
 import {withZeroRates} from '../client/api/statistics.js'
 import {ignoreNotFound} from '../client/broker_errors.js'
-import {collectionDelayMs} from '../client/data_sources.js'
+import {collectionDelayMs, statisticsDelayMs} from '../client/data_sources.js'
 import {isAddressable} from '../client/http/path.js'
 import {clock} from '../lib/clock.js'
-import {isNumber} from '../lib/erlang/term.js'
-import {countsFromStatistics} from '../model/queue.js'
-import {
-  countOf,
-  describeOutage,
-  isAvailable,
-  mqttQos0Type,
-  totalFields,
-  withOutageState,
-} from '../model/queue_counts.js'
-import {formatCell} from '../output/cell.js'
-import type {CheckResult} from '../output/check_result.js'
-import {findColumn, readKnownCell} from '../output/columns.js'
-import type {Metric, Range} from '../output/nagios.js'
+import {toExactPattern} from '../model/byte_pattern.js'
+import {mqttQos0Type, totalFields} from '../model/queue_counts.js'
+import {type CheckResult, hasPassed} from '../output/check_result.js'
 
 const limitFlag = (summary: string) => repeatable({helpValue: '<column=number>', summary})
 
-const fail = (summary: string): CheckResult => ({
-  status: 'CRITICAL',
-  summary,
-  layout: 'inline',
-  object: {result: 'error', message: summary},
-})
+interface Outcome {
+  result: CheckResult
+  checked: Queue[]
+}
 
-/**
- * One unresponsive queue blocks the listing of current counts for all queues. Before 3.13.1, the API cannot query a
- * single classic queue, so every classic queue in that listing is a suspect.
- */
-const mayBeUnresponsive = (queue: Queue) => queue.type === 'classic' && queue[countsFromStatistics] === 'blocked'
+const fail = (summary: string): Outcome => ({result: toCheckResult({status: 'CRITICAL', summary}), checked: []})
 
 export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   static override isExtension = true
@@ -49,13 +36,14 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   static override description =
     'Fail unless a queue is running and meets the given conditions on list_queues columns. Combine it with await to wait until it passes. Before RabbitMQ 3.13.1, one unresponsive queue makes it fail for all classic queues of the virtual host'
   static override usage =
-    'check_queue <queue> [<condition> ...] [--min <column>=<number>] [--max <column>=<number>] [--vhost <vhost>]'
+    'check_queue <queue>|--match <regexp> [<condition> ...] [--min <column>=<number>] [--max <column>=<number>] [--vhost <vhost>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> -p orders invoices state=running --max messages=1000',
     '<%= config.bin %> <%= command.id %> jobs --warn-max messages=9 --max messages=99 -o nagios',
+    "<%= config.bin %> <%= command.id %> --all-vhosts --match '[.]dlq$' --max messages=100",
   ]
   static override limitation =
-    'counts can be a few seconds old; with await, they must hold for six seconds; it waits 5.5 seconds before it passes on zero consumers'
+    'counts can be a few seconds old; with await, they must hold for six seconds, and sizes for eleven; it waits 5.5 seconds before it passes on zero consumers'
   static override ignoresDryRun = true
   static override guides = ['queues']
   static override access = 'the management tag and access to the virtual host'
@@ -68,6 +56,13 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   }
   static override flags = {
     ...vhost,
+    ...extensionFlags({
+      match: Flags.string({
+        helpValue: '<regexp>',
+        summary: 'Check all queues whose name matches, instead of <queue>; fails if none does',
+      }),
+      'all-vhosts': Flags.boolean({summary: 'Check the queues of all virtual hosts', exclusive: ['vhost']}),
+    }),
     min: limitFlag('Minimum value of a column; can be repeated'),
     max: limitFlag('Maximum value of a column; can be repeated'),
     'warn-min': limitFlag('Like --min, but only warn'),
@@ -76,58 +71,79 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   }
   static columns = queueColumns
 
-  #critical = parseLimits()
-  #warning = parseLimits()
+  #limits!: QueueLimits
+  /** Selects the queues of --match or --all-vhosts; `undefined` for a single queue. */
+  #selection: Selection | undefined
 
   protected override validate() {
-    const {min, max, 'warn-min': warnMin, 'warn-max': warnMax} = this.flags
-    this.#critical = parseLimits(min, max, this.args.condition as string[] | undefined)
-    this.#warning = parseLimits(warnMin, warnMax)
+    const {min, max, 'warn-min': warnMin, 'warn-max': warnMax, 'all-vhosts': isAllVhosts} = this.flags
+    const conditions = this.args.condition as string[] | undefined
+    this.#limits = new QueueLimits(parseLimits(min, max, conditions), parseLimits(warnMin, warnMax))
+    const match = this.flags.match ?? (isAllVhosts ? toExactPattern(this.args.queue) : undefined)
+    this.#selection = match === undefined ? undefined : parseSelection({match}, queueColumns, 'name')
   }
 
-  /** A condition on a number must hold for longer than the tick of a quorum queue. */
+  /** A condition on a number must hold for longer than the tick of a quorum queue, and on a size, than the statistics lag. */
   override get stableSeconds() {
-    return this.#critical.conditions.some(({isNumeric}) => isNumeric) ? 6 : 0
+    const numeric = this.#limits.critical.conditions.filter(({isNumeric}) => isNumeric)
+    if (numeric.some(({column}) => column.startsWith('message_bytes'))) return Math.ceil(statisticsDelayMs / 1000)
+    return numeric.length > 0 ? 6 : 0
+  }
+
+  /** The virtual host to check; `undefined` for all. */
+  get #vhost() {
+    return this.flags['all-vhosts'] ? undefined : this.flags.vhost
   }
 
   protected override async probe(): Promise<CheckResult> {
     const dueAt = clock.now() + collectionDelayMs
-    const {reliesOnNoConsumers, ...result} = await this.#check()
-    if (!reliesOnNoConsumers || this.scope.isRepeated) return result
-    return (await awaitConsumers(this.client, {kind: 'client', vhost: this.flags.vhost, dueAt}))
-      ? this.#check()
+    const check = () => (this.#selection ? this.#checkMatching(this.#selection) : this.#checkNamed())
+    const {result, checked} = await check()
+    const mayChange = hasPassed(result) && checked.some((queue) => this.#limits.reliesOnNoConsumers(queue))
+    if (!mayChange || this.scope.isRepeated) return result
+    return (await awaitConsumers(this.client, {kind: 'client', vhost: this.#vhost, dueAt}))
+      ? (await check()).result
       : result
   }
 
-  async #check(): Promise<CheckResult & {reliesOnNoConsumers?: boolean}> {
+  async #checkNamed(): Promise<Outcome> {
     const {client} = this
-    const critical = this.#critical
-    const warning = this.#warning
     const {vhost} = this.flags
     const name = this.args.queue
-    const subject = `'${name}' in vhost '${vhost}'`
-    const fields = [...new Set(['name', ...critical.requiredFields, ...warning.requiredFields])]
+    const fields = this.#limits.requiredFields
     const [[found], [outage]] = await Promise.all([
       queues.list(client, vhost, fields, {name}).then((listed) => withZeroRates(client, listed, fields, 'consumers')),
       listUnavailable(client, vhost, [name], mayBeUnresponsive),
     ])
-    if (!found) return fail(`there is no queue ${subject}.`)
-    if (outage && isAvailable(outage))
-      return {...fail(`queue ${subject} may be the one that is unresponsive.`), status: 'UNKNOWN'}
-    const queue = outage ? withOutageState({...found, ...outage}) : await this.#withListedConsumers(found, fields)
-    const metrics = async () => {
-      const totals = outage ? undefined : await queues.find(client, vhost, name, totalFields)
-      return toQueueMetrics(queue, totals, warning, critical)
+    if (!found) return fail(`there is no queue '${name}' in vhost '${vhost}'.`)
+    const queue = {...(outage ? {...found, ...outage} : await this.#withListedConsumers(found, fields)), vhost}
+    const metrics = async () =>
+      this.#limits.toMetrics(queue, outage ? undefined : await queues.find(client, vhost, name, totalFields))
+    return {result: {...toCheckResult(this.#limits.judge(queue)), metrics}, checked: [queue]}
+  }
+
+  async #checkMatching(selection: Selection): Promise<Outcome> {
+    const {client} = this
+    const fields = [...new Set([...this.#limits.requiredFields, ...totalFields])]
+    const list = async (vhost: string | undefined) => {
+      const listed = await listQueueItems(client, vhost, fields, (all, options) =>
+        queues.list(client, vhost, all, options),
+      )
+      return listed.filter((queue) => selection.includes(queue))
     }
-    if (outage && !critical.conditions.some(({column}) => column === 'state'))
-      return {...fail(`${describeOutage(outage)}.`), metrics}
-    const [violations, warnings] = [critical, warning].map((limits) => limits.listViolations(queue).join('; '))
-    if (violations) return {...fail(`queue ${subject}: ${violations}.`), metrics}
-    const reliesOnNoConsumers = reliesOnZero(queue, [...critical.conditions, ...warning.conditions])
-    if (!warnings) return {status: 'OK', summary: `Queue ${subject} is as expected.`, metrics, reliesOnNoConsumers}
-    const summary = `queue ${subject}: ${warnings}.`
-    const text = `Warning: ${summary}`
-    return {status: 'WARNING', summary, metrics, text, object: {result: 'ok', message: text}, reliesOnNoConsumers}
+    let hidden: string[] = []
+    const onOmitted = (vhosts: string[]) => (hidden = vhosts)
+    const vhost = this.#vhost
+    const batches =
+      vhost === undefined
+        ? listInAllVhosts(client, {list, growsWithTopology: true, conditions: [], onOmitted})
+        : [list(vhost)]
+    const checked = await withoutDrainedMembers(client, (await Array.fromAsync(batches)).flat())
+    const result = checkQueues(this.#limits, checked)
+    if (hasPassed(result)) await assertComplete(client, hidden, 'check', 'noPermission')
+    if (checked.length > 0) return {result, checked}
+    const pattern = this.flags.match ?? this.args.queue
+    return fail(`no queue in ${vhost === undefined ? 'any virtual host' : `vhost '${vhost}'`} matches '${pattern}'.`)
   }
 
   async #withListedConsumers(queue: Queue, fields: string[]): Promise<Queue> {
@@ -136,45 +152,5 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     if (![vhost, queue.name].every(isAddressable)) return (await consumers.fetchListedCounts(this.client, vhost))(queue)
     const listed = await ignoreNotFound(consumers.listOfQueue(this.client, {vhost, name: queue.name}))
     return consumers.withListedCount(queue, listed?.length)
-  }
-}
-
-/** Whether a queue without consumers meets all conditions on them, but might not with consumers that are not listed yet. */
-function reliesOnZero(queue: Queue, conditions: Condition[]): boolean {
-  const acceptsZero = ({column, findViolation}: Condition) => column !== 'consumers' || findViolation(0) === undefined
-  return countOf(queue, 'consumers') === 0 && conditions.some(limitsConsumers) && conditions.every(acceptsZero)
-}
-
-function parseLimits(min: string[] = [], max: string[] = [], conditions: string[] = []): Selection {
-  const texts = [
-    ...conditions,
-    ...min.map((text) => text.replace('=', '>=')),
-    ...max.map((text) => text.replace('=', '<=')),
-  ]
-  return parseSelection({where: texts}, queueColumns, 'name')
-}
-
-/** @param totals `queue` with its message counts, or `undefined` if they are unknown */
-function toQueueMetrics(queue: Queue, totals: Queue | undefined, warning: Selection, critical: Selection): Metric[] {
-  const values = new Map<string, Metric['value']>()
-  for (const column of totalFields) values.set(column, totals ? countOf(totals, column) : 'unknown')
-  for (const {column, isNumeric} of [...critical.conditions, ...warning.conditions]) {
-    const value = readKnownCell(findColumn(queueColumns, column), queue)
-    if (isNumeric) values.set(column, isNumber(value) ? Number(formatCell(value)) : 'unknown')
-  }
-  return [...values].map(([label, value]) => ({
-    label,
-    value,
-    unit: /^(memory|message_bytes)/.test(label) ? 'B' : undefined,
-    warning: findRange(warning, label),
-    critical: findRange(critical, label),
-  }))
-}
-
-function findRange({conditions}: Selection, column: string): Range {
-  const relevant = conditions.filter((condition) => condition.column === column)
-  return {
-    min: Math.max(...relevant.flatMap(({min}) => min ?? [])),
-    max: Math.min(...relevant.flatMap(({max}) => max ?? [])),
   }
 }

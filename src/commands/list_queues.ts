@@ -1,16 +1,13 @@
 import * as Flags from '@oclif/core/flags'
 import {columnArgs, ListCommand} from '../cli/base/list.js'
+import {listQueueItems} from '../cli/lists/queue_items.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {classicColumns, queueColumns} from '../cli/views/queues.js'
-import {fetchListedCounts} from '../client/api/consumers.js'
 import {awaitConsumers} from '../client/api/new_consumers.js'
 import * as queues from '../client/api/queues/index.js'
-import * as session from '../client/api/session/index.js'
-import {withZeroRates} from '../client/api/statistics.js'
 import {nodeSupports} from '../client/api/versions.js'
 import {groupBy} from '../lib/collections.js'
 import {type Row, TermMap} from '../lib/erlang/term.js'
-import {prefetch} from '../lib/parallel.js'
 import {describeUnknownCounts, isAvailable, mqttQos0Type} from '../model/queue_counts.js'
 
 export default class ListQueues extends ListCommand<typeof ListQueues, queues.Queue> {
@@ -66,11 +63,9 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
   }
 
   protected override async items(requiredFields: string[], vhost: string | undefined) {
-    const listedCounts = requiredFields.includes('consumers') && prefetch(fetchListedCounts(this.client, vhost))
-    const listed = await this.#listFiltered(vhost === undefined ? [...requiredFields, 'vhost'] : requiredFields, vhost)
-    const withRates = await withZeroRates(this.client, listed, requiredFields, 'consumers')
-    const counted = listedCounts ? withRates.map(await listedCounts) : withRates
-    const items = await queues.withLeaders(this.client, counted, requiredFields)
+    const items = await listQueueItems(this.client, vhost, requiredFields, (fields, options) =>
+      this.#listFiltered(fields, vhost, options),
+    )
     this.#warnOfMissingValues(items, requiredFields, vhost)
     return items
   }
@@ -114,11 +109,8 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
     return [name, null]
   }
 
-  async #listFiltered(requiredFields: string[], vhost: string | undefined) {
+  async #listFiltered(requiredFields: string[], vhost: string | undefined, options: {countsConsumers: boolean}) {
     const {online, offline, local} = this.flags
-    const options = {
-      countsConsumers: requiredFields.includes('consumers') && session.canMonitor(await session.whoami(this.client)),
-    }
     if (local) {
       const node = await this.node.getName()
       const all = await queues.list(this.client, vhost, [...requiredFields, 'node', 'leader'], options)

@@ -8,6 +8,8 @@ export interface CheckResult {
   status: PluginResult['status']
   /** What the health check has found, in one or more lines. */
   summary: string
+  /** Further lines after the summary or the text, in which a name cannot forge a line. JSON and YAML omit them. */
+  details?: readonly string[]
   /** The performance data for Nagios. If it needs a request, pass a function, which is called only for that formatter. */
   metrics?: readonly Metric[] | (() => Promise<Metric[]>)
   /** The plain-text output, if rabbitmqctl words the result differently from `summary`. With '', nothing is printed. */
@@ -19,3 +21,6 @@ export interface CheckResult {
   /** The result for the JSON and YAML formatters. By default, it has only the field `result`. */
   object?: Record<string, Term>
 }
+
+/** Whether a check exits with 0 in formats other than Nagios. */
+export const hasPassed = ({status}: Pick<CheckResult, 'status'>): boolean => status === 'OK' || status === 'WARNING'

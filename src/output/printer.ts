@@ -1,6 +1,6 @@
 import {type Row, type Term, Tuple, termMap} from '../lib/erlang/term.js'
-import {type ExitName, ToolError} from '../lib/errors.js'
-import type {CheckResult} from './check_result.js'
+import {type ErrorLayout, type ExitName, ToolError} from '../lib/errors.js'
+import {type CheckResult, hasPassed} from './check_result.js'
 import type {AlignedListOptions, FormatOptions, ListPart} from './formatters/formatter.js'
 import {type FormatterName, loadFormatter, machineReadableFormatters} from './formatters/index.js'
 import type {Io} from './io.js'
@@ -188,24 +188,29 @@ export class Printer {
    * @throws ToolError (69) if the check has failed; with `--formatter nagios`, AlreadyReported (1 to 3) for any status but
    *   OK
    */
-  async printCheck({status, summary, metrics = [], ...result}: CheckResult): Promise<void> {
+  async printCheck({status, summary, metrics = [], details = [], ...result}: CheckResult): Promise<void> {
     if (this.isNagios) {
       const {finishCheck} = await import('./nagios.js')
       return finishCheck(this.#io, {
         status,
-        summary,
+        summary: [summary, ...details].join('\n'),
         metrics: typeof metrics === 'function' ? await metrics() : metrics,
       })
     }
-    const hasPassed = status === 'OK' || status === 'WARNING'
-    const {layout = 'bare', object = {result: hasPassed ? 'ok' : 'error'}} = result
+    const isPass = hasPassed({status})
+    const {layout = 'bare', object = {result: isPass ? 'ok' : 'error'}} = result
     if (this.isObjectFormat) {
-      if (hasPassed) return this.printValue(termMap(object))
+      if (isPass) return this.printValue(termMap(object))
       throw await this.createError(summary, object, 'unavailable')
     }
     const text = this.#flags.silent && !result.ignoresSilent ? '' : (result.text ?? summary)
-    if (!hasPassed) throw new ToolError(text, 'unavailable', {layout: text === '' ? 'bare' : layout})
-    if (text !== '') await this.printValue(text)
+    await this.#printCheckText(isPass, text === '' ? [] : [text, ...details], layout)
+  }
+
+  async #printCheckText(isPass: boolean, lines: readonly string[], layout: ErrorLayout): Promise<void> {
+    const [text = '', ...notes] = lines
+    if (!isPass) throw new ToolError(text, 'unavailable', {layout: text === '' ? 'bare' : layout, notes})
+    for (const line of lines) await this.printValue(line)
   }
 
   /** Writes a `Note: …` line to stderr for each remark, unless `isQuiet`. Pass the remarks without full stops. */

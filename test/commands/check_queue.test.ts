@@ -175,3 +175,97 @@ describe('check_queue', () => {
     })
   }
 })
+
+describe('check_queue --match', () => {
+  const running = {vhost: 'orders', type: 'classic', state: 'running', messages_ready: 0, messages_unacknowledged: 0}
+  const dlq = (name: string, messages: number) => ({...running, name, messages, consumers: 0})
+  const listed = [dlq('b.dlq', 200), dlq('a.dlq', 50), dlq('c.dlq', 0), dlq('work', 900)]
+
+  function mockListing(items: {name: string}[], path = '/api/queues/orders') {
+    omittedQueues.push(...items)
+    management().persist().get(path).query(true).reply(200, items)
+  }
+  const checkAll = (...argv: string[]) => run('check_queue', '-p', 'orders', '--match', 'dlq$', ...argv)
+  const thresholds = ['--warn-max', 'messages=10', '--max', 'messages=100']
+
+  it('passes if every matching queue meets the conditions', async () => {
+    mockListing(listed)
+    expect(await checkAll('messages<=200', 'type=classic')).toEqual({
+      exitCode: 0,
+      stdout: '3 matching queues are as expected.\n',
+      stderr: '',
+    })
+  })
+
+  it('names the queues that fail, worst first', async () => {
+    mockListing(listed)
+    expect(await checkAll(...thresholds)).toEqual({
+      exitCode: 69,
+      stdout: '',
+      stderr: `Error: 2 of 3 matching queues are not as expected.
+  queue 'b.dlq' in vhost 'orders': messages is 200, more than 100.
+  queue 'a.dlq' in vhost 'orders': messages is 50, more than 10.
+`,
+    })
+  })
+
+  it('only warns of a --warn-max', async () => {
+    mockListing(listed)
+    const argv = ['--warn-max', 'messages=100']
+    expect(await checkAll(...argv)).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringMatching(/^Warning: 1 of 3.*\n.*'b.dlq'/),
+    })
+    expect(await checkAll(...argv, '-o', 'nagios')).toMatchObject({exitCode: 1})
+  })
+
+  it('gives Nagios the counts and the extremes', async () => {
+    mockListing(listed)
+    const {exitCode, stdout} = await checkAll(...thresholds, '--min', 'messages_ready=0', '-o', 'nagios')
+    expect(exitCode).toBe(2)
+    expect(stdout).toMatch(/^RABBITMQ CRITICAL - 2 of 3 matching queues are not as expected\. queue 'b\.dlq' .* \| /)
+    expect(stdout).toContain(
+      '| queues=3 failed=1 warnings=1 max_messages=200;10;100 min_messages_ready=0;;0: max_messages_ready=0;;0: max_messages_unacknowledged=0 time=',
+    )
+  })
+
+  it('lists the failures in JSON', async () => {
+    mockListing(listed)
+    expect(JSON.parse((await checkAll('messages<100', '--json')).stderr)).toEqual({
+      result: 'error',
+      message: '1 of 3 matching queues is not as expected.',
+      checked: 3,
+      queues: [
+        {vhost: 'orders', name: 'b.dlq', status: 'CRITICAL', message: expect.stringContaining('messages is 200')},
+      ],
+    })
+  })
+
+  it('fails for a matching queue that is down, and for no other', async () => {
+    const down = {vhost: 'orders', name: 'down.dlq', type: 'classic', state: 'down', node: 'rabbit@two'}
+    mockListing([dlq('a.dlq', 0), down])
+    const {exitCode, stdout} = await checkAll('--warn-max', 'messages=1', '-o', 'nagios')
+    expect(exitCode).toBe(2)
+    expect(stdout).toMatch(/'down\.dlq' in vhost 'orders' is down on node rabbit@two\. \|.* max_messages=U;1 /)
+    expect(await run('check_queue', '-p', 'orders', '--match', '^a')).toMatchObject({exitCode: 0})
+  })
+
+  it('fails if nothing matches', async () => {
+    mockListing([dlq('work', 0)])
+    expect(await checkAll('messages=0')).toEqual({
+      exitCode: 69,
+      stdout: '',
+      stderr: "Error: no queue in vhost 'orders' matches 'dlq$'.\n",
+    })
+  })
+
+  it('keeps a name on its line', async () => {
+    mockListing([dlq('a\nforged.dlq', 1)])
+    expect((await checkAll('messages=0')).stderr.trimEnd().split('\n')).toHaveLength(2)
+  })
+
+  it.each([[['--match', '']], [['--match', 'a', 'invoices']], [['--match', 'a', '-A', '-p', 'orders']]])(
+    'refuses %j',
+    async (argv) => expect(await run('check_queue', ...argv)).toMatchObject({exitCode: 64}),
+  )
+})

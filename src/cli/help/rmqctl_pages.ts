@@ -70,7 +70,7 @@ export const rmqctlPages: HelpPages = {
     const formatSection = (heading: string, text: string) => (text === '' ? [] : [`${bold(stream)(heading)}\n${text}`])
     const examples = formatExamples(tool, command).map((example) => `  ${example}`)
     const notes = [
-      entry.flags.match?.isExtension &&
+      entry.flags.where?.isExtension &&
         'Use --match or --where instead of a name to select several objects. They are only listed unless you add --yes.',
       entry.supportsNagios &&
         'With --formatter nagios it prints one line, and exits with 0 (OK), 1 (WARNING), 2 (CRITICAL) or, after any error, 3 (UNKNOWN).',

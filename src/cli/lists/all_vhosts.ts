@@ -7,7 +7,7 @@ import {VhostNotFound} from '../../client/broker_errors.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {isAddressable} from '../../client/http/path.js'
 import {compareBytes} from '../../lib/byte_order.js'
-import {ignoreError, isAccessDenied, ResponseOverdue, TooLarge, ToolError} from '../../lib/errors.js'
+import {type ExitName, ignoreError, isAccessDenied, ResponseOverdue, TooLarge, ToolError} from '../../lib/errors.js'
 import {mapInOrder} from '../../lib/parallel.js'
 import {formatList, selectPlural} from '../../lib/text.js'
 import type {Condition} from '../views/conditions.js'
@@ -61,15 +61,20 @@ export async function* listInAllVhosts<R extends object>(
   )
 }
 
-/** Call this after printing a list that omits the virtual hosts in `hidden`. @throws ToolError (3) if there are any */
-export async function assertComplete(client: HttpClient, hidden: readonly string[]): Promise<void> {
+/** Call this after printing a list that omits the virtual hosts in `hidden`. @throws ToolError (3, or `exit`) if there are any */
+export async function assertComplete(
+  client: HttpClient,
+  hidden: readonly string[],
+  subject = 'list',
+  exit: ExitName = 'partial',
+): Promise<void> {
   const [first] = hidden
   if (first === undefined) return
   const {name} = await session.whoami(client)
   const quoted = hidden.map((vhost) => `'${vhost}'`)
   throw new ToolError(
-    `the list omits ${selectPlural(hidden, 'vhost')} ${formatList(quoted, 10)}, in which user '${name}' has no permissions.`,
-    'partial',
+    `the ${subject} omits ${selectPlural(hidden, 'vhost')} ${formatList(quoted, 10)}, in which user '${name}' has no permissions.`,
+    exit,
     {notes: [await describeCure(client, first)]},
   )
 }

@@ -76,13 +76,13 @@ const mayBeNegated = (definition?: FlagDefinitions[string]) => definition?.type 
 
 function assertArgCount(Class: CommandClass, commandArgs: readonly string[], options: Options): void {
   const args = Object.values(getArgDefinitions(Class, options))
-  if (commandArgs.length === args.length + 1 && args.length < Object.keys(Class.args).length)
+  const takesMore = args.some(({multiple}) => multiple)
+  if (!takesMore && commandArgs.length === args.length + 1 && args.length < Object.keys(Class.args).length)
     throw new UsageError(
       `--match and --where cannot be combined with a name: omit '${redactSecrets(commandArgs[0] ?? '')}'`,
     )
   if (commandArgs.length < args.filter(({required}) => required).length) throw UsageError.notEnoughArguments()
-  if (commandArgs.length > args.length && Class.strict && !args.some(({multiple}) => multiple))
-    throw UsageError.tooManyArguments()
+  if (commandArgs.length > args.length && Class.strict && !takesMore) throw UsageError.tooManyArguments()
 }
 
 /** Common flags of other tools, and their equivalents in rmqctl. RabbitMQ's CLI tools reject them. */

@@ -18,12 +18,13 @@ import {hasStatistics} from './statistics.js'
  * The sign of an unlisted consumer for which a caller waits:
  *
  * - `client`: any client of the virtual host, for a decision that relies on the absence of consumers. `dueAt` is the
- *   `clock.now()` time at which the statistics have all that existed when the command began.
+ *   `clock.now()` time at which the statistics have all that existed when the command began. For all virtual hosts, it
+ *   always waits.
  * - `delivery`: unacknowledged messages, where only a consumer that takes messages from the queue `name` matters.
  * - `worker`: a user that has just connected, for a list. It waits for half of the timeout at most, and never fails.
  */
 type Sign =
-  | {kind: 'client'; vhost: string; dueAt: number}
+  | {kind: 'client'; vhost: string | undefined; dueAt: number}
   | {kind: 'delivery'; vhost: string; name: string}
   | {kind: 'worker'; vhost: string | undefined}
 
@@ -37,7 +38,7 @@ type Sign =
 export async function awaitConsumers(client: HttpClient, sign: Sign): Promise<boolean> {
   const subject = 'the statistics of consumers'
   if (sign.kind === 'client') {
-    if ((await hasNoClients(client, sign.vhost).catch(ignoreError(ToolError))) === true) return false
+    if (sign.vhost !== undefined && (await hasNoClients(client, sign.vhost).catch(ignoreError(ToolError)))) return false
     if (sign.dueAt > clock.now()) await client.pause(subject, Math.ceil(sign.dueAt - clock.now()))
     return true
   }

@@ -36,6 +36,11 @@ export async function listUnavailable(
   const listed = await list(client, vhost, fields, {...filter, source: 'queue'})
   const selected = new Set(names)
   const queues = listed.filter(({name}) => !names || selected.has(name))
+  return (await withoutDrainedMembers(client, queues)).filter((queue) => !isAvailable(queue) || isSuspect?.(queue))
+}
+
+/** Removes the nodes in maintenance mode from `online`: `GET /api/nodes`, if there is a quorum queue. */
+export async function withoutDrainedMembers(client: HttpClient, queues: readonly Queue[]): Promise<Queue[]> {
   // Only users with the monitoring tag see maintenance mode, and 3.10.8 does not report it.
   const states = queues.some(({type}) => type === 'quorum') ? await nodes.listStates(client) : []
   const drainedNodes = states?.filter((node) => node.being_drained).map(({name}) => name) ?? []
@@ -44,7 +49,7 @@ export async function listUnavailable(
     ...queue,
     ...(online && {online: online.filter((node) => !drainedNodes.includes(node))}),
   })
-  return queues.map(withoutDrained).filter((queue) => !isAvailable(queue) || isSuspect?.(queue))
+  return queues.map(withoutDrained)
 }
 
 /** Returns `undefined` if one of the queues may be down or have lost quorum, which only a listing shows. */
