@@ -314,7 +314,7 @@ const topology: Record<string, Case | Case[]> = {
       isGlobal: true,
       args: '-p shop --where messages=1 --yes',
       when: hasDownNode,
-      shows: /'stranded' .* counts are unknown/,
+      shows: /messages is unknown:\n {2}'stranded' /,
     },
     {isGlobal: true, args: '-p shop stranded --if-empty', when: hasDownNode, needs: ['all nodes']},
   ],

@@ -4,6 +4,7 @@ import type {Broker, Cluster} from '../../helpers/broker/index.js'
 import {startNodes} from '../../helpers/live/dedicated_brokers.js'
 import {clusterPollOptions, takeDown} from '../../helpers/live/nodes.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
+import {waitForMessages} from '../../helpers/live/statistics.js'
 import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.js'
 import {isVersionAtLeast} from '../../helpers/live/version.js'
 
@@ -30,10 +31,13 @@ async function publish(vhost: string, queue: string, count: number, size: number
   await connection.close()
 }
 
+/** From 4.3 on, the size of a quorum queue includes more than the payloads. */
+const atLeast = (size: number) => expect.toSatisfy((value) => value >= size)
+
 const awaitSize = (vhost: string, name: string, size: number) =>
   expect
     .poll(() => sendRequest(first, 'GET', `/queues/${vhost}?columns=name,message_bytes`), clusterPollOptions)
-    .toContainEqual({name, message_bytes: size})
+    .toContainEqual({name, message_bytes: atLeast(size)})
 
 beforeAll(async () => {
   cluster = await startNodes(3)
@@ -61,7 +65,7 @@ describe('while all nodes run', () => {
       stderr: expect.stringMatching(/^Note: streams report no message_bytes/),
     })
     const argv = ['list_queues', '-s', '-p', 'shop', 'name', 'message_bytes', '--where', 'message_bytes>1MB']
-    expect(await readJson(...argv)).toEqual([{name: 'large.dlq', message_bytes: 5_000_000}])
+    expect(await readJson(...argv)).toEqual([{name: 'large.dlq', message_bytes: atLeast(5_000_000)}])
     expect((await rmqctl(...argv)).stdout).toBe('large.dlq\t\n')
     expect(await rmqctl('check_queue', '-p', 'shop', 'large.dlq', 'message_bytes>1MB')).toMatchObject({exitCode: 0})
   })
@@ -92,7 +96,7 @@ describe('while all nodes run', () => {
   })
 
   it('checks the dead-letter queues of all virtual hosts', async () => {
-    await awaitSize('billing', 'bills.dlq', 101)
+    await waitForMessages(first, 'billing', 'bills.dlq', 101)
     const argv = ['check_queue', '--all-vhosts', '--match', 'dlq$', '--max']
     expect(await rmqctl(...argv, 'messages=100')).toEqual({
       exitCode: 69,
