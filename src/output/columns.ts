@@ -85,7 +85,7 @@ export function findColumn(columns: Columns<never>, name: string): Column<never>
 }
 
 /** A dot in `path` either belongs to a key or separates two. The whole path is tried as a key first. */
-function findKey(table: unknown, path: string): Json | undefined {
+export function findKey(table: unknown, path: string): Json | undefined {
   if (!isObject(table)) return undefined
   if (Object.hasOwn(table, path)) return table[path]
   return Object.keys(table)

@@ -62,8 +62,9 @@ export function parseCondition(text: string, columns: Columns<never>, now?: numb
   if (operator === '~') return createPatternCondition(column, operand)
   const ageMs = columns[column]?.displayFormat === 'time' ? parseAgeOperand(text, operator, operand) : undefined
   if (ageMs !== undefined) return createAgeCondition({column, operator, operand}, ageMs, now)
-  const number = parseQuantity(operand)
   const isRange = /[<>]/.test(operator)
+  if (isRange && column.endsWith('version')) return createVersionCondition({column, operator, operand})
+  const number = parseQuantity(operand)
   if (isRange && number === undefined) throw new UsageError(`${text}: '${operand}' is not a number, size or date`)
   const findViolation = isRange ? findRangeViolation : findEqualityViolation
   return {
@@ -106,6 +107,20 @@ function createAgeCondition(
       return findRangeViolation({...parts, number: ageMs, value: age, text})
     },
   }
+}
+
+/** Compares versions part by part, so that 5.10 is above 5.9. */
+function createVersionCondition(parts: Pick<CellTest, 'column' | 'operator' | 'operand'>): Condition {
+  const readVersion = (text: string) => /\d+(\.\d+)*/.exec(text)?.[0].replace(/(\.0)+$/, '')
+  const bound = readVersion(parts.operand)
+  if (bound === undefined) throw new UsageError(`'${parts.operand}' is not a version, such as 5.9`)
+  const findViolation = (value: Term) => {
+    const text = formatCell(value)
+    const order = readVersion(text)?.localeCompare(bound, 'en', {numeric: true})
+    if (order === undefined) return describeUnknownValue(parts.column)
+    return findRangeViolation({...parts, number: 0, value: order, text})
+  }
+  return {column: parts.column, operator: parts.operator, isNumeric: false, findViolation}
 }
 
 /** A condition fails if its column has no value, even `consumers!=0`. */
@@ -258,5 +273,5 @@ function createNamesCondition(column: string, allNames: Column<never>, pattern: 
   const quantifier = matches('\0') ? 'every' : 'some'
   const findViolation = (names: Term) =>
     (names as string[])[quantifier](matches) ? undefined : `${column} does not match ${pattern}`
-  return {column, allNames, isNumeric: false, findViolation}
+  return {column, operator: '~', allNames, isNumeric: false, findViolation}
 }

@@ -7,7 +7,7 @@ import type {VhostState} from '../../model/vhost_state.js'
 import {Origins} from '../../operations/messages/move/origins.js'
 import {classify, type Traits, toIsoTime} from '../../operations/messages/summary.js'
 import {loadVhost} from '../../operations/state/load.js'
-import {type Columns, column, fromJson, getNestedField} from '../../output/columns.js'
+import {type Columns, column, findKey, fromJson} from '../../output/columns.js'
 import {type Condition, parseCondition} from './conditions.js'
 import {concatPayloads} from './messages.js'
 
@@ -38,19 +38,12 @@ const timeFields = ['timestamp', 'died_at']
 /** The fields that depend on the topology of the virtual host. */
 const traitFields = ['routing_key', 'origin', 'reason', 'died_at']
 
-/** The names of the fields, for help and completion. */
-export const messageFields = [...Object.keys(fields), 'headers.NAME']
-
 /** @throws UsageError */
 function getField(name: string): Field {
   const [, header] = /^headers\.(.+)$/s.exec(name) ?? []
-  if (header !== undefined)
-    return (message) => {
-      const {headers = {}} = getProperties(message)
-      return (Object.hasOwn(headers, header) ? headers[header] : getNestedField(header, headers)) as Json | undefined
-    }
+  if (header !== undefined) return (message) => findKey(getProperties(message).headers, header)
   if (Object.hasOwn(fields, name)) return fields[name] as Field
-  throw new UsageError(`a message has no field '${name}': use one of ${messageFields.join(', ')}`)
+  throw new UsageError(`a message has no field '${name}': use one of ${Object.keys(fields).join(', ')}, headers.NAME`)
 }
 
 interface QueryFlags {
@@ -71,7 +64,7 @@ export class MessageQuery {
   /** @throws UsageError */
   constructor({where = [], by = [], summary = false}: QueryFlags) {
     this.by = by.flatMap((text) => text.split(','))
-    const names = [...where.flatMap((text) => /^[\w.-]+/.exec(text) ?? []), ...this.by]
+    const names = [...where.flatMap((text) => /^[^!<>=~]+(?=[!<>=~])/.exec(text)?.[0].trimEnd() ?? []), ...this.by]
     this.#fields = new Map(names.map((name) => [name, getField(name)]))
     const columns: Columns<never> = Object.fromEntries(
       names.map((name) => [name, {...column([], fromJson), ...(timeFields.includes(name) && {displayFormat: 'time'})}]),

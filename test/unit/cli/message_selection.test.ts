@@ -33,7 +33,11 @@ describe('get_messages --where', () => {
     broker.addQueue('failed', [
       {payload: 'old', routingKey: 'failed', headers: {...died('jobs', 'paid', 3 * hour), task: 'mail', tries: 10}},
       {payload: 'new', routingKey: 'failed', headers: {...died('jobs', 'sent', 60), task: 'sms', tries: '9'}},
-      {payload: 'plain', routingKey: 'failed', headers: {'NServiceBus.Id': 'a', context: {tenant: 'eu'}}},
+      {
+        payload: 'plain',
+        routingKey: 'failed',
+        headers: {'NServiceBus.Id': 'a', 'trace/span id': 7, context: {tenant: 'eu'}},
+      },
     ])
   })
 
@@ -45,6 +49,7 @@ describe('get_messages --where', () => {
     [['headers.tries>9'], 'old'],
     [['headers.tries<10'], 'new'],
     [['headers.NServiceBus.Id=a'], 'plain'],
+    [['headers.trace/span id = 7'], 'plain'],
     [['headers.context.tenant=eu'], 'plain'],
     [['origin=jobs', 'reason=rejected'], 'old new'],
     [['died_at>2h'], 'old'],

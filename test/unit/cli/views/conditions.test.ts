@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 import {parseSelection} from '../../../../src/cli/views/conditions.js'
 import {displayAs, paths} from '../../../../src/output/columns.js'
 
-const columns = {...displayAs('time', paths('at')), ...paths('size')}
+const columns = {...displayAs('time', paths('at')), ...paths('size', 'version')}
 const selects = (condition: string, item: object) => parseSelection({where: [condition]}, columns, 'at').includes(item)
 const minutesAgo = (minutes: number) => ({at: Date.now() - minutes * 60_000})
 
@@ -40,4 +40,14 @@ describe('a condition on a time', () => {
 
 it('compares a number that is written as a string', () => {
   expect([selects('size>9', {size: '10'}), selects('size<9', {size: '10'})]).toEqual([true, false])
+})
+
+it.each([
+  ['version<5.9', '5.10', false],
+  ['version<5.9', '5.8.12', true],
+  ['version<=5.9', '5.9.0', true],
+  ['version>=5.16.1', 'v5.16.1+a1b2', true],
+  ['version<5', 'unknown', false],
+])('compares %s with %s part by part', (condition, version, expected) => {
+  expect(selects(condition, {version})).toBe(expected)
 })
