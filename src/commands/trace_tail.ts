@@ -1,20 +1,29 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost, withOptionalValue} from '../cli/parser/flags.js'
+import type {ReceivedMessage} from '../client/api/messages/index.js'
+import {listStates} from '../client/api/nodes/index.js'
 import {assertPermitted} from '../client/api/permissions/prediction.js'
 import type {HttpClient} from '../client/http/client.js'
 import {tokenAdvice} from '../client/http/login.js'
 import {accessKinds, type Need, needAll, toNeed} from '../client/http/needs.js'
 import {connect} from '../config/connect.js'
 import {clock} from '../lib/clock.js'
-import {ToolError, UsageError} from '../lib/errors.js'
+import {isNoPermission, ToolError, UsageError} from '../lib/errors.js'
 import {stringify} from '../lib/json.js'
 import {pluralize, selectPlural} from '../lib/text.js'
-import {assertTraceTargetsExist, resolveExchangeSource, toFirehoseSource} from '../operations/messages/trace/sources.js'
+import {
+  assertTraceTargetsExist,
+  resolveExchangeSource,
+  type TraceSource,
+  toFirehoseSource,
+  traceExchange,
+} from '../operations/messages/trace/sources.js'
 import {
   autoDisableTapPrefix,
   disableTracingIfUnused,
   ensureTracing,
+  isTracing,
   TapQueue,
   TracingMonitor,
 } from '../operations/messages/trace/tap.js'
@@ -31,15 +40,15 @@ const pollMs = 250
 /** How long before its access token expires `trace_tail` stops, so that it can still disable tracing with that token. */
 const cleanupMs = 20_000
 
-/** Whether a traced event is a publish, or a delivery from any queue but the temporary queue of a `trace_tail` command. */
-const isApplicationEvent = ({event, queues = []}: TraceEvent) =>
-  event === 'published' || !queues[0]?.startsWith(tapPrefix)
+/** Omits the trace of a publish of which `tap` has a copy already, and the deliveries to any `trace_tail` command. */
+const isWorthPrinting = ({event, queues = []}: TraceEvent, tap: TapQueue) =>
+  event === 'published' ? !queues.includes(tap.name) : !queues[0]?.startsWith(tapPrefix)
 
 export default class TraceTail extends ApiCommand<typeof TraceTail> {
   static override isExtension = true
   static override summary = 'Print messages as they pass through the broker'
   static override description =
-    'Print copies of published and delivered messages until you press Ctrl-C. Except with --exchange, this requires firehose tracing, which reduces broker throughput'
+    'Print copies of published and delivered messages until you press Ctrl-C. This requires firehose tracing, which reduces broker throughput. --exchange needs it only for the unroutable messages of a direct exchange'
   static override usage = 'trace_tail [--published [<exchange>]] [--delivered [<queue>]] [--exchange <exchange[:key]>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --exchange events:invoice.#',
@@ -67,9 +76,9 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
       }),
     ),
     exchange: Flags.string({
-      exclusive: ['published', 'delivered', 'enable'],
+      exclusive: ['published', 'delivered'],
       helpValue: '<exchange[:key]>',
-      summary: 'Print messages sent to an exchange, optionally for one routing key; does not require tracing',
+      summary: 'Print messages sent to an exchange, optionally for one routing key',
     }),
     count: Flags.integer({min: 1, helpValue: '<count>', summary: 'Stop after this many messages'}),
     enable: Flags.boolean({summary: 'Enable tracing while the command runs'}),
@@ -78,7 +87,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
   static override effect = 'write' as const
 
   override get needs(): Need[] {
-    return [...needAll('rmqctl-trace-.*'), toNeed('read', this.flags.exchange ?? 'amq.rabbitmq.trace')]
+    return [...needAll('rmqctl-trace-.*'), toNeed('read', this.flags.exchange ?? traceExchange)]
   }
 
   protected override validate() {
@@ -100,6 +109,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     if (exchange === undefined) await assertTraceTargetsExist(this.client, vhost, this.flags)
     const source =
       exchange === undefined ? toFirehoseSource(this.flags) : await resolveExchangeSource(this.client, vhost, exchange)
+    const usesTracing = exchange === undefined || (await this.#tracesOtherKeys(source))
     if (this.isDryRun) {
       const {name} = new TapQueue(this.client, vhost, tapPrefix)
       const tapNeeds = accessKinds.map((access) => toNeed(access, name))
@@ -108,7 +118,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     const {timeout, ...settingsWithoutTimeout} = this.connection.settings
     const client = connect(this.context, settingsWithoutTimeout)
     const {shutdown} = this.context
-    const prefix = exchange === undefined ? await this.#ensureTracing(client) : tapPrefix
+    const prefix = usesTracing ? await this.#ensureTracing(client) : tapPrefix
     if (this.isDryRun) return client.close()
     const tap = new TapQueue(client, vhost, prefix)
     const controller = new AbortController()
@@ -129,8 +139,10 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
       // A deferred signal can take effect now that the hook turns tracing off again.
       shutdown.reraise()
       if (closing) return
-      await tap.open(source.exchange, source.keys)
-      const monitor = exchange === undefined ? new TracingMonitor(client, vhost) : undefined
+      await tap.open(source)
+      const isTraced = usesTracing && (exchange === undefined || (await this.#addFirehose(tap, source)))
+      await this.#noteBlindSpot(source, isTraced)
+      const monitor = isTraced ? new TracingMonitor(client, vhost) : undefined
       await this.#follow(tap, monitor, controller.signal, timeout)
     } catch (error) {
       // The queue is gone because the command was interrupted.
@@ -142,6 +154,38 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
         await client.close()
       })
     }
+  }
+
+  /** Whether the firehose is to supply the messages that the bindings of `source` miss. */
+  async #tracesOtherKeys({exchange, keys, missesOtherKeys}: TraceSource): Promise<boolean> {
+    if (!missesOtherKeys) return false
+    if (this.flags.enable || (await isTracing(this.client, this.flags.vhost))) return true
+    if (keys.length > 0) return false
+    const advice = `add --enable to trace its unroutable messages, or specify a routing key, as in ${exchange}:KEY`
+    throw new ToolError(`exchange '${exchange}' has no bindings: ${advice}.`, 'unavailable')
+  }
+
+  /** Returns `false` if the user may not read the firehose, and can follow the bound keys without it. */
+  async #addFirehose(tap: TapQueue, {exchange, keys}: TraceSource): Promise<boolean> {
+    try {
+      await tap.bind(toFirehoseSource({published: exchange}))
+      return true
+    } catch (error) {
+      const isOptional = !this.flags.enable && keys.length > 0
+      if (isOptional && isNoPermission(error)) return false
+      throw error
+    }
+  }
+
+  async #noteBlindSpot({exchange, missesOtherKeys}: TraceSource, isTraced: boolean): Promise<void> {
+    if (missesOtherKeys && !isTraced)
+      this.io.warn(
+        `Note: unroutable messages are not shown, because only the bound keys of the direct exchange '${exchange}' can be followed without tracing. To see them, add --enable, as an administrator.`,
+      )
+    if (isTraced && Number((await listStates(this.client))?.length) > 1)
+      this.io.warn(
+        `Note: ${missesOtherKeys ? 'unroutable ' : ''}messages are shown only for the clients of ${(await this.client.getServingNode()).node}, because each node traces its own. For another node, use its --url.`,
+      )
   }
 
   /** With --enable, a signal has to wait, since tracing may then have to be turned off again. */
@@ -159,7 +203,10 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     timeout = Number.POSITIVE_INFINITY,
   ) {
     const {count = Number.POSITIVE_INFINITY, exchange} = this.flags
-    const read = exchange === undefined ? parseFirehoseMessage : parseExchangeMessage
+    const read = (message: ReceivedMessage) =>
+      exchange === undefined || (monitor && message.exchange === traceExchange)
+        ? parseFirehoseMessage(message)
+        : parseExchangeMessage(message)
     const deadline = clock.now() + timeout * 1000
     // The messages that are in the tap at the deadline are still printed.
     let backlog = Number.POSITIVE_INFINITY
@@ -167,7 +214,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
       await this.#assertTimeToDisableTracing(tap)
       const isOverdue = clock.now() > deadline
       const messages = await tap.fetchMessages(Math.min(remaining, backlog, 100))
-      const events = messages.map(read).filter(isApplicationEvent)
+      const events = messages.map(read).filter((event) => isWorthPrinting(event, tap))
       for (const event of events) await this.#printEvent(event)
       remaining -= events.length
       if (isOverdue) backlog = Math.min(backlog - messages.length, messages.at(-1)?.message_count ?? 0)

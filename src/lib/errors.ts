@@ -386,6 +386,9 @@ export const ignoreError = (errorClass: new (...args: never[]) => Error) => (err
   return undefined
 }
 
+/** Whether an error means that the user lacks a tag or a permission. */
+export const isNoPermission = (error: unknown): boolean => error instanceof ToolError && error.exit === 'noPermission'
+
 function statusToExit(status: number): ExitName {
   if (status === 401 || status === 403) return 'noPermission'
   if (status === 408 || status === 429 || status === 504) return 'temporary'

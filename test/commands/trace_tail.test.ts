@@ -6,7 +6,6 @@ import {createToken} from '../helpers/tokens.js'
 
 describe('trace_tail', () => {
   for (const args of [
-    ['--exchange', 'events', '--enable'],
     ['--exchange', 'events', '--published'],
     ['--formatter', 'csv'],
   ])
@@ -52,6 +51,57 @@ describe('trace_tail on a broker', () => {
       exitCode: 0,
       stdout: 'published  events  paid  -> orders  m1\ndelivered  events  paid  <- orders  m1\n',
       stderr: '',
+    })
+  })
+
+  describe('with a direct exchange', () => {
+    const follow = (...flags: string[]) => run('-q', 'trace_tail', '--exchange', 'events', '--timeout', '1', ...flags)
+    const turnTracingOn = () => broker.on(/^GET \/vhosts$/, () => [200, {name: '/', tracing: true}])
+    beforeEach(() => {
+      broker.addExchange('events', 'direct')
+      broker.bind('events', broker.addQueue('orders').name, 'paid')
+    })
+
+    it('says how to see unroutable messages, and leaves tracing off', async () => {
+      const stderr = expect.stringMatching(/^Note: unroutable messages are not shown.* add --enable/)
+      expect(await follow()).toMatchObject({exitCode: 0, stderr})
+      expect(broker.writes).not.toContain('PUT /vhosts')
+    })
+
+    it('needs neither a note nor tracing for one key', async () => {
+      const outcome = await run('-q', 'trace_tail', '--exchange', 'events:payd', '--enable', '--timeout', '1')
+      expect(outcome).toMatchObject({exitCode: 0, stderr: ''})
+      expect(broker.writes).not.toContain('PUT /vhosts')
+    })
+
+    it('prints unroutable messages if tracing is on, and the others once', async () => {
+      turnTracingOn()
+      const trace = (key: string, queues: unknown[]) => ({
+        ...copy('publish.events', key, {exchange_name: 'events', routing_keys: [key], routed_queues: queues}),
+        exchange: 'amq.rabbitmq.trace',
+      })
+      broker.once(/^POST \/queues/, (_, [tap]) => [
+        200,
+        [trace('paid', ['orders', tap]), copy('paid', 'paid'), trace('payd', [])],
+      ])
+      expect(await follow()).toEqual({
+        exitCode: 0,
+        stdout: 'published  events  paid  paid\npublished  events  payd  -> no queue  payd\n',
+        stderr: '',
+      })
+    })
+
+    it('follows the bound keys if the user may not read the firehose', async () => {
+      turnTracingOn()
+      broker.on(/^POST \/definitions/, () => [405])
+      broker.on(/^POST \/bindings\/e\/amq.rabbitmq.trace/, () => accessRefused)
+      expect(await follow()).toMatchObject({exitCode: 0, stderr: expect.stringContaining('are not shown')})
+    })
+
+    it('names --enable if there is no key to follow', async () => {
+      broker.bindings = []
+      expect(await follow()).toMatchObject({exitCode: 69, stderr: expect.stringContaining('add --enable')})
+      expect(broker.writes).toEqual([])
     })
   })
 

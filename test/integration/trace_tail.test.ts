@@ -110,6 +110,24 @@ describe('trace_tail', {timeout: 120_000}, () => {
     expect([await isTracing(), await queueNames()]).toEqual([false, ['invoices']])
   })
 
+  it('shows the unroutable messages of a direct exchange with --enable, and says so without', async () => {
+    await rmqctl('declare_binding', '--routing-key', 'paid', 'amq.direct', 'invoices')
+    const act = async () => {
+      await expect
+        .poll(async () => (await callApi(broker, 'GET', `/exchanges/${v}/amq.rabbitmq.trace/bindings/source`)).body)
+        .toHaveLength(1)
+      await rmqctl('publish_message', '--exchange', 'amq.direct', '--routing-key', 'paid', 'one')
+      const unroutable = await rmqctl('publish_message', '--exchange', 'amq.direct', '--routing-key', 'payd', 'two')
+      expect(unroutable.stderr).toContain('unroutable')
+    }
+    expect(await tail(['--exchange', 'amq.direct', '--enable', '--count', '2'], act)).toMatchObject({
+      exitCode: 0,
+      stdout: 'published  amq.direct  paid  one\npublished  amq.direct  payd  -> no queue  two\n',
+    })
+    expect([await isTracing(), await queueNames()]).toEqual([false, ['invoices']])
+    expect((await rmqctl('trace_tail', '--exchange', 'amq.direct', '--timeout', '1')).stderr).toContain('add --enable')
+  })
+
   it('does not turn tracing off without --enable, although a queue is named like the temporary queue of such a run', async () => {
     await rmqctl('trace_on')
     await rmqctl('declare_queue', 'rmqctl-trace-off-planted')

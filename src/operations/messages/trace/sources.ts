@@ -10,10 +10,12 @@ import {Routing} from '../../../model/routing.js'
 export interface TraceSource {
   exchange: string
   keys: readonly string[]
+  /** Set for a whole direct exchange, on which no binding matches every key. Only the firehose has its other messages. */
+  missesOtherKeys?: true
 }
 
 /** The exchange to which the firehose copies messages while tracing is on. */
-const traceExchange = 'amq.rabbitmq.trace'
+export const traceExchange = 'amq.rabbitmq.trace'
 
 interface TraceFilter {
   /** The exchange whose publishes are traced, or '' for all exchanges. */
@@ -76,9 +78,7 @@ export async function resolveExchangeSource(client: HttpClient, vhost: string, s
   if (key !== undefined) return {exchange: name, keys: [key]}
   if (type !== 'direct') return {exchange: name, keys: ['#']}
   const keys = await fetchBindingKeys(client, vhost, name)
-  if (keys.size === 0)
-    throw new ToolError(`exchange '${name}' has no bindings: specify a routing key, as in ${name}:KEY.`, 'unavailable')
-  return {exchange: name, keys: [...keys]}
+  return {exchange: name, keys: [...keys], missesOtherKeys: true}
 }
 
 async function fetchBindingKeys(client: HttpClient, vhost: string, exchange: string): Promise<Set<string>> {

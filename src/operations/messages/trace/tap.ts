@@ -10,6 +10,7 @@ import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {createWithoutImport, importTopicBindings} from '../../state/topic_bindings.js'
 import {tapPrefix} from '../../temporary.js'
+import type {TraceSource} from './sources.js'
 
 /** The length limit of a tap, beyond which it drops the oldest copies. */
 const maxLength = 10_000
@@ -29,7 +30,7 @@ export class TapQueue {
     this.name = `${prefix}${randomUUID()}`
   }
 
-  async open(exchange: string, keys: readonly string[]): Promise<void> {
+  async open(source: TraceSource): Promise<void> {
     const {vhost, name} = this
     const queueArguments: JsonObject = {
       'x-queue-type': 'classic',
@@ -40,6 +41,11 @@ export class TapQueue {
       'x-dead-letter-exchange': `${name}-nowhere`,
     }
     await queues.declare(this.#client, vhost, name, {durable: true, auto_delete: false, arguments: queueArguments})
+    await this.bind(source)
+  }
+
+  async bind({exchange, keys}: TraceSource): Promise<void> {
+    const {vhost, name} = this
     const binding = {vhost, source: exchange, destination: name, destination_type: 'queue'} as const
     const tapBindings = keys.map((key) => ({...binding, routing_key: key, arguments: {}}))
     // Deleting a broken binding with the tap would stop the binding of an application from routing.
@@ -92,7 +98,8 @@ export async function disableTracingIfUnused(client: HttpClient, vhost: string):
 const listAutoDisableTaps = (client: HttpClient, vhost: string) =>
   queues.list(client, vhost, ['name'], {prefix: autoDisableTapPrefix, source: 'metadata'})
 
-const isTracing = async (client: HttpClient, vhost: string) =>
+/** Whether tracing is on in a virtual host on the serving node: `GET /api/vhosts/{name}`. */
+export const isTracing = async (client: HttpClient, vhost: string) =>
   (await listNamedVhosts(client, [vhost], ['tracing']))[0]?.tracing === true
 
 const tracingCheckIntervalMs = 5000
