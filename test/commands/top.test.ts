@@ -58,6 +58,15 @@ describe('top', () => {
     expect((await run('top', '-p', 'orders')).stdout).toMatch(text)
   })
 
+  it.each([
+    [120, '7 connections (120.0 new/s) '],
+    [0, '7 connections (0.0 new/s) '],
+  ])('shows that %d connections are opened per second', async (rate, text) => {
+    const totals = {queues: 1, connections: 7, channels: 0, consumers: 0}
+    broker(undefined, {object_totals: totals, churn_rates: {connection_created_details: {rate}}})
+    expect((await run('top', '-p', 'orders')).stdout).toContain(text)
+  })
+
   it('draws five minutes of the total', async () => {
     const samples = Array.from({length: 61}, (_, index) => ({sample: index < 28 ? 8 : 0}))
     broker(undefined, {queue_totals: {messages_details: {samples}}})

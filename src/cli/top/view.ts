@@ -56,6 +56,8 @@ function drawHeader(
 ): ScreenLine[] {
   const {queue_totals: queues = {}, message_stats: stats, object_totals: objects = {}} = totals
   const separator = viewport.isAscii ? '|' : '·'
+  const churn = totals.churn_rates?.connection_created_details?.rate
+  const churnText = churn === undefined ? '' : ` (${formatPerSecond(churn)} new/s)`
   const running = nodes.filter(({running}) => running).length
   const nodeSummary =
     nodes.length > 0
@@ -93,7 +95,7 @@ function drawHeader(
       : [' no rates: message statistics are unavailable'],
     ...(nodes.length > 0 ? [drawNodeSummary(nodes, viewport)] : []),
     [
-      ` ${formatQuantity(objects.queues ?? queueCount, 'queue')} ${separator} ${formatQuantity(objects.connections, 'connection')} ${separator} ${formatQuantity(objects.channels, 'channel')} ${separator} ${formatQuantity(objects.consumers, 'consumer')}`,
+      ` ${formatQuantity(objects.queues ?? queueCount, 'queue')} ${separator} ${formatQuantity(objects.connections, 'connection')}${churnText} ${separator} ${formatQuantity(objects.channels, 'channel')} ${separator} ${formatQuantity(objects.consumers, 'consumer')}`,
     ],
     vhost === viewState.vhost ? drawFilter(queueCount, viewState) : [],
   ]

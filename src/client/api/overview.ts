@@ -63,6 +63,8 @@ export interface ClusterTotals {
   object_totals?: Partial<Record<'queues' | 'exchanges' | 'connections' | 'channels' | 'consumers', number>>
   queue_totals?: {messages_ready?: number; messages_unacknowledged?: number; messages_details?: MetricDetails}
   message_stats?: MessageStats
+  /** The broker also counts a connection for each request of the HTTP API that publishes or fetches messages. */
+  churn_rates?: {connection_created_details?: MetricDetails}
 }
 
 /**
@@ -73,7 +75,7 @@ const totalsSampleInterval = 5
 
 /** Fetches cluster-wide totals and message rates, with their recent history: `GET /api/overview`. */
 export async function getTotals(client: HttpClient): Promise<ClusterTotals> {
-  const columns = `cluster_name,rabbitmq_version,disable_stats,object_totals,queue_totals.messages_ready,queue_totals.messages_unacknowledged,queue_totals.messages_details.samples,message_stats.publish_details.samples,${rateColumns}`
+  const columns = `cluster_name,rabbitmq_version,disable_stats,object_totals,queue_totals.messages_ready,queue_totals.messages_unacknowledged,queue_totals.messages_details.samples,message_stats.publish_details.samples,churn_rates.connection_created_details.rate,${rateColumns}`
   const totals = await client.get<ClusterTotals>(
     '/overview',
     {...trendQuery, lengths_incr: `${totalsSampleInterval}`, columns},
