@@ -43,6 +43,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/definitions/tenant_patterns': ['4.2.5', '4.3'],
   'safety/definitions/topic_bindings': ['3.10.8', '3.13.7', '4.2.5'],
   'safety/definitions/topic_permissions': ['3.13.7', '4.2.5', '4.3'],
+  'safety/diagnostics/cluster.slow': ['3.10.8', '4.2.5', '4.3'],
   'safety/diagnostics/doctor': ['3.13.7', '4.2.5'],
   'safety/diagnostics/prefetch': ['3.13.7', '4.2.5', '4.3'],
   'safety/faults/degraded_cluster.slow': ['3.10.8', '3.13.7', '4.2.5', '4.3'],

@@ -258,6 +258,42 @@ export const failureScenarios: readonly FailureScenario[] = [
     },
   },
   {
+    rule: 'broken-shovel',
+    severity: 'error',
+    object: 'to-audit',
+    async setUp(context) {
+      await context.put('parameters/shovel', 'to-audit', {
+        value: {
+          'src-uri': context.uri,
+          'src-exchange': 'amq.fanout',
+          'dest-uri': context.uri,
+          'dest-exchange': 'audit',
+        },
+      })
+    },
+  },
+  {
+    rule: 'missing-upstream',
+    severity: 'error',
+    object: 'federate-stock',
+    async setUp(context) {
+      await context.put('exchanges', 'stock', {type: 'fanout', ...durableOptions})
+      await context.put('policies', 'federate-stock', {
+        pattern: '^stock$',
+        definition: {'federation-upstream': 'depot'},
+      })
+    },
+  },
+  {
+    rule: 'missing-target',
+    severity: 'warning',
+    object: 'catch-quotes',
+    async setUp(context) {
+      await context.put('exchanges', 'quotes', {type: 'direct', ...durableOptions})
+      await context.put('policies', 'catch-quotes', {pattern: '^quotes$', definition: {'alternate-exchange': 'strays'}})
+    },
+  },
+  {
     rule: 'channel-leak',
     severity: 'warning',
     client: 'leaking-importer',

@@ -34,9 +34,12 @@ import {
   formatFindingsBySeverity,
 } from '../operations/diagnostics/text.js'
 import {findInterrupted, interruptionRules, selectLeftoverMessages} from '../operations/replace/interrupted.js'
+import {measureChurn} from '../operations/snapshot/churn.js'
 import {createLimitLoader} from '../operations/snapshot/limits.js'
+import {createLinkParameterLoader} from '../operations/snapshot/link_parameters.js'
 import {fetchLinks, withLinks} from '../operations/snapshot/links.js'
 import {mapSnapshots, type Snapshot} from '../operations/snapshot/snapshot.js'
+import {listIdlyTracedVhosts} from '../operations/snapshot/tracing.js'
 import {mayBeInUse} from '../operations/temporary.js'
 import {colorizeCell} from '../output/colors.js'
 import {fromJson} from '../output/columns.js'
@@ -135,6 +138,10 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     try {
       const {vhost} = this.flags
       const links = prefetch(fetchLinks(client, vhost))
+      const loadLinkParameters = createLinkParameterLoader(client, vhost)
+      // These are the same for all snapshots, and share the round trip of the limits.
+      let tracing: ReturnType<typeof listIdlyTracedVhosts> | undefined
+      let churn: ReturnType<typeof measureChurn> | undefined
       const addLimits = createLimitLoader(client)
       const parts = await mapSnapshots(client, vhost, async (snapshot, scope) => {
         if (vhost !== undefined && snapshot.hidden.includes('queues'))
@@ -144,11 +151,18 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
             {notes: [await session.describeGrant(client, vhost)]},
           )
         const linked = withLinks(snapshot, await links, scope)
-        const [{queues, channels}, withLimits] = await Promise.all([
+        tracing ??= listIdlyTracedVhosts(client, vhost)
+        churn ??= measureChurn(client)
+        const [{queues, channels}, withLimits, parameters, idlyTracedVhosts, connectionChurn] = await Promise.all([
           addActivity(client, linked),
           addLimits(linked, scope),
+          loadLinkParameters(linked, scope),
+          tracing,
+          churn,
         ])
-        return checkSnapshot({...withLimits, queues, channels}, this.#ignores)
+        const hidden = [...withLimits.hidden, ...parameters.hidden]
+        const additions = {...parameters, queues, channels, idlyTracedVhosts, connectionChurn, hidden}
+        return checkSnapshot({...withLimits, ...additions}, this.#ignores)
       })
       const note = parts[0]?.note
       if (note) this.io.warn(`Note: ${note}.`)

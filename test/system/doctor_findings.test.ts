@@ -158,7 +158,10 @@ describe('doctor', () => {
   })
 
   it('lists the skipped checks, and reports no false findings for objects that the user cannot see', async () => {
-    const [nodeChecks, connectionCheck] = [['federation links', 'nodes', 'shovels'], 'connections of other users']
+    const [nodeChecks, connectionCheck] = [
+      ['federation links', 'federation upstreams', 'nodes', 'shovels'],
+      'connections of other users',
+    ]
     const visible = [
       'unroutable-dead-letters',
       'stuck-dead-letters',
@@ -168,6 +171,7 @@ describe('doctor', () => {
       'ineffective-policy',
       'queue-full',
       'expiring-queue',
+      'missing-target',
     ]
     const connectionRules = ['channel-limit', 'channel-leak', 'connection-leak', 'stuck-consumer', 'unroutable']
     const parameterCheck = 'shovels that have not started'

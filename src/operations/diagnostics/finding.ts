@@ -13,6 +13,7 @@ export type FindingSubject = {
     | 'operator policy'
     | 'shovel'
     | 'federation link'
+    | 'upstream set'
     | 'feature flag'
     | 'plugin'
   vhost?: string

@@ -6,6 +6,7 @@ import type * as federation from '../../client/api/federation.js'
 import * as health from '../../client/api/health.js'
 import {list as listNodes, type MonitoredNode} from '../../client/api/nodes/index.js'
 import * as overview from '../../client/api/overview.js'
+import type {Parameter} from '../../client/api/parameters.js'
 import {addBlockedCounts, listAtPath} from '../../client/api/queues/listing.js'
 import {listUnsynchronised} from '../../client/api/queues/mirrors.js'
 import {indexByKey} from '../../client/api/queues/request.js'
@@ -20,6 +21,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import {countBy, groupBy} from '../../lib/collections.js'
 import {HttpError, StatisticsDisabled, UnsupportedFeature} from '../../lib/errors.js'
+import type {Json} from '../../lib/json.js'
 import {mapConcurrently} from '../../lib/parallel.js'
 import {supports} from '../../model/capabilities.js'
 import type {NamedPolicy} from '../../model/policy.js'
@@ -57,8 +59,16 @@ export interface Snapshot {
   policies: NamedPolicy[]
   operatorPolicies: NamedPolicy[]
   /** The shovels and their states. Empty until `withLinks` adds the shovels and federation links. */
-  shovels: Pick<shovels.Shovel, 'vhost' | 'name' | 'state' | 'reason'>[]
+  shovels: ShovelSnapshot[]
   links: federation.FederationLink[]
+  /** The federation upstreams and upstream sets. Absent if the user may not list them. */
+  upstreams?: Parameter[] | undefined
+  /** What the shovels lack in this cluster. Filled in by `findMissingEnds`. */
+  missingEnds?: MissingEnd[]
+  /** The virtual hosts in which the serving node traces messages, although nothing is bound to the firehose. */
+  idlyTracedVhosts?: string[]
+  /** The connections that clients open per second, and the node that gets most. Set only if the rate is excessive. */
+  connectionChurn?: {rate: number; node: string} | undefined
   /** The limits of virtual hosts and users. Filled in by `createLimitLoader`. */
   limits?: LimitUsage[]
   /** The mirrored queues that have an unsynchronised mirror. */
@@ -82,6 +92,20 @@ export interface LimitUsage {
   limit: number
   /** A lower bound if the user cannot see all connections, or if some have no statistics yet. */
   used: number
+}
+
+/** `value` is the definition of the shovel or, if the user may not read that, what its status tells of it. */
+export type ShovelSnapshot = Pick<shovels.Shovel, 'vhost' | 'name' | 'state' | 'reason'> & {value?: Json}
+
+/** An object of this cluster that a shovel needs, and that does not exist. */
+export interface MissingEnd {
+  shovel: ShovelSnapshot
+  side: 'src' | 'dest'
+  kind: 'vhost' | 'queue' | 'exchange'
+  vhost: string
+  name: string
+  /** Whether the shovel declares this queue each time it starts. */
+  isDeclaredAtStart: boolean
 }
 
 export type ConsumerSnapshot = Omit<Consumer, 'queue'> & {queue: {name: string; vhost: string}}
@@ -252,6 +276,7 @@ export async function addObjects(
   if (!lacksStatistics && isAdministrator) setConsumerCounts(queues, consumers)
   const snapshot = {...base, queues, consumers, channels, connections, exchanges, policies, operatorPolicies}
   if (isAdministrator) await setOperatorPolicies(client, snapshot, vhost)
+  if (base.nodes.length > 1 && !lacksStatistics) await setStreamMembers(client, queues, vhost)
   snapshot.bindings = await listBindings(client, snapshot)
   if (base.nodes.length !== 1 && [...policies, ...operatorPolicies].some(({definition}) => 'ha-mode' in definition))
     snapshot.unsynchronisedQueues = await listUnsynchronised(client, vhost)
@@ -327,6 +352,17 @@ async function setOperatorPolicies(client: HttpClient, snapshot: Snapshot, vhost
   if (ranks.size === operatorPolicies.length || supports(version, 'listedOperatorPolicy')) return
   const listed = indexByKey(await listAtPath(client, toListPath('queues', vhost), ['name', 'operator_policy']))
   for (const queue of queues) queue.operator_policy = listed.get(keyOf(queue))?.operator_policy ?? null
+}
+
+/** Sets `members` on each stream in place, if the listing lacks them: before 3.13, only the statistics have them. */
+async function setStreamMembers(client: HttpClient, queues: QueueSnapshot[], vhost: string | undefined): Promise<void> {
+  const streams = queues.filter((queue) => queue.type === 'stream' && isAvailable(queue) && !queue.members)
+  if (streams.length === 0) return
+  const listed = indexByKey(await listVisible<Queue>(client, 'queues', vhost, {columns: 'vhost,name,members'}))
+  for (const stream of streams) {
+    const members = listed.get(keyOf(stream))?.members
+    if (Array.isArray(members)) stream.members = members
+  }
 }
 
 /** Sets `consumers` on each available queue. It changes the queues in place, because copies take much more memory. */

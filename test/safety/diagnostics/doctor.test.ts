@@ -9,12 +9,14 @@ import {runRules} from '../../../src/operations/diagnostics/finding.js'
 import {healthRules} from '../../../src/operations/diagnostics/health/index.js'
 import {formatCommand} from '../../../src/operations/diagnostics/text.js'
 import {callApi} from '../../helpers/broker/api.js'
+import {findFreePorts} from '../../helpers/broker/ports.js'
 import {startNode} from '../../helpers/live/dedicated_brokers.js'
 import {applySuggestion, runDoctor, runSuggestion, waitForFinding} from '../../helpers/live/doctor.js'
 import {runUntil} from '../../helpers/live/interruptions.js'
 import {assertInstalled, python} from '../../helpers/live/python_worker.js'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
+import {subscribeMqtt} from '../../helpers/live/subscribers.js'
 import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
 import {emptySnapshot, unstagedFindings} from '../../helpers/unstaged_findings.js'
 import * as frameworks from './framework_topologies.js'
@@ -25,7 +27,8 @@ vi.setConfig({maxConcurrency: 30})
 // This blocks the process, so it must not run next to the requests of a test.
 for (const library of ['celery', 'pika']) assertInstalled(library)
 
-const broker = await startNode()
+const [{amqp: mqttPort = 0} = {}] = await findFreePorts(1)
+const broker = await startNode({plugins: ['rabbitmq_mqtt'], config: [`mqtt.listeners.tcp.1 = 127.0.0.1:${mqttPort}`]})
 afterAll(broker.stop)
 
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
@@ -101,6 +104,26 @@ describe.concurrent('doctor', () => {
     await waitForCounter(`/queues/${vhost}/work`, 'ack', 160)
     const findings = warnings.map((rule) => ({rule, severity: 'warning'}))
     context.expect(await runDoctor(broker, vhost)).toMatchObject({exitCode: 0, findings})
+  })
+
+  it('finds nothing beside Celery, MQTT, a federation link and a shovel', async (context) => {
+    for (const vhost of ['healthy', 'origin']) await createVhost(broker, vhost)
+    startPython(context, 'celery', 'healthy')
+    const device = {port: mqttPort, username: 'healthy:guest', password: 'guest'}
+    const {client, close} = await subscribeMqtt(device, 'news', 1, {clientId: 'meter'})
+    context.onTestFinished(() => void close())
+    for (const vhost of ['healthy', 'origin']) await send('PUT', `/exchanges/${vhost}/prices`, {type: 'fanout'})
+    await send('PUT', '/parameters/federation-upstream/healthy/origin', {value: {uri: 'amqp:///origin'}})
+    await send('PUT', '/parameters/federation-upstream-set/healthy/origins', {value: [{upstream: 'origin'}]})
+    const definition = {'federation-upstream-set': 'origins', 'alternate-exchange': 'amq.fanout'}
+    await send('PUT', '/policies/healthy/federate', {pattern: '^prices$', definition})
+    const ends = {'src-uri': 'amqp:///origin', 'src-queue': 'out', 'dest-uri': 'amqp:///healthy', 'dest-queue': 'in'}
+    await send('PUT', '/parameters/shovel/healthy/import', {value: ends})
+    const timer = setInterval(() => client.publish('news', 'x', {qos: 1}), 500)
+    context.onTestFinished(() => clearInterval(timer))
+    await waitForCounter('/vhosts/healthy', 'drop_unroutable', 25)
+    context.expect(await send('GET', '/federation-links/healthy')).toMatchObject([{status: 'running'}])
+    context.expect(await runDoctor(broker, 'healthy')).toMatchObject({...healthy, hidden: []})
   })
 
   it('finds a quorum delay queue, which then expires with a message although it was declared again', async (context) => {

@@ -7,7 +7,7 @@ import {findSource} from '../../data_sources.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
 import * as overview from '../overview.js'
-import {assertStatistics, hasStatistics, noStatistics} from '../statistics.js'
+import {assertStatistics, hasStatistics, type MetricDetails, noStatistics} from '../statistics.js'
 import * as vhosts from '../vhosts/index.js'
 
 /** An item of `GET /api/nodes`. A stopped or just started node may have only `name`, `type` and `running`. */
@@ -130,6 +130,22 @@ export async function awaitNextStatistics(client: HttpClient, name: string): Pro
 /** Lists whether each node is running or drained: `GET /api/nodes`. `undefined` if the user lacks the monitoring tag. */
 export const listStates = (client: HttpClient): Promise<ClusterNode[] | undefined> =>
   list(client, ['name', 'running', 'being_drained']).catch(ignoreStatus(401, 403))
+
+/**
+ * Lists how many connections each running node had opened, every five seconds and newest first: `GET /api/nodes`. The
+ * overview has their sum in `churn_rates`, but is slow on a large broker.
+ */
+export async function listConnectionSamples(client: HttpClient, seconds: number) {
+  const query = {
+    columns: 'name,running,connection_created_details.samples',
+    node_stats_age: `${seconds}`,
+    node_stats_incr: '5',
+  }
+  const nodes = await client.list<ClusterNode & {connection_created_details?: MetricDetails}>('/nodes', query)
+  return nodes.flatMap(({name, running, connection_created_details: details}) =>
+    running && details?.samples ? {name, counts: details.samples.map(({sample}) => sample)} : [],
+  )
+}
 
 /** Lists the names of the running nodes: `GET /api/nodes`. */
 export const listRunning = async (client: HttpClient): Promise<string[]> =>

@@ -218,3 +218,10 @@ export const channelLeakRule = healthRule('channel-leak', 'leak', (cluster) =>
       command: ['list_channels', 'name', 'consumer_count', 'messages_unacknowledged'],
     })),
 )
+
+/** Such connections close before the statistics list them, so only the log shows whose they are. */
+export const connectionChurnRule = healthRule('connection-churn', 'leak', ({snapshot: {connectionChurn: churn}}) => {
+  if (!churn) return []
+  const message = `Clients have opened ${Math.round(churn.rate)} connections per second for a minute: have them keep their connections open. The log of ${churn.node} has their users and hosts`
+  return [{objects: [], message, command: ['diagnostics', 'log_tail', '-n', churn.node]}]
+})

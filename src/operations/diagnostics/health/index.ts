@@ -9,6 +9,7 @@ import * as links from './links.js'
 import * as nodes from './nodes.js'
 import * as policies from './policies.js'
 import * as queues from './queues.js'
+import * as references from './references.js'
 import * as routing from './routing.js'
 
 /** The rules for a running cluster, roughly in order of urgency. Findings are returned in this order. */
@@ -27,7 +28,10 @@ export const healthRules: readonly DiagnosticRule<ClusterView>[] = [
   clients.stuckConsumerRule,
   queues.redeliveryLoopRule,
   links.shovelDownRule,
+  links.brokenShovelRule,
   links.federationLinkDownRule,
+  references.missingUpstreamRule,
+  references.missingTargetRule,
   limits.queueFullRule,
   limits.limitReachedRule,
   limits.channelLimitRule,
@@ -36,9 +40,12 @@ export const healthRules: readonly DiagnosticRule<ClusterView>[] = [
   nodes.erlangProcessesRule,
   clients.connectionLeakRule,
   clients.channelLeakRule,
+  clients.connectionChurnRule,
+  nodes.idleTracingRule,
   backlog.noConsumerRule,
   policies.ineffectivePolicyRule,
   queues.noSpareMemberRule,
+  queues.singleReplicaRule,
   queues.unsynchronisedMirrorRule,
   nodes.mixedVersionsRule,
   nodes.noStatisticsRule,

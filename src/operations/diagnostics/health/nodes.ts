@@ -2,8 +2,9 @@ import type {Alarm} from '../../../client/api/health.js'
 import {lacksStatistics, type MonitoredNode} from '../../../client/api/nodes/index.js'
 import {statisticsDisabledReason} from '../../../lib/errors.js'
 import {formatSize} from '../../../lib/numbers.js'
+import {traceExchange} from '../../messages/trace/sources.js'
 import {healthRule, warningRule} from '../cluster_view.js'
-import type {RuleFinding} from '../finding.js'
+import {type RuleFinding, vhostSubject} from '../finding.js'
 import {isBlocked} from './clients.js'
 
 export const alarmRule = healthRule('alarm', 'blocked', (cluster) =>
@@ -47,6 +48,17 @@ export const maintenanceRule = warningRule('maintenance', 'down', ({snapshot}) =
       message: 'is drained (in maintenance mode), so it accepts no clients and its quorum queue members are stopped',
       command: ['upgrade', 'revive', '-n', name],
     })),
+)
+
+/** Reports tracing that nobody reads. The queue of a killed `trace_tail` stays bound until it expires, after a minute. */
+export const idleTracingRule = healthRule('idle-tracing', 'leak', (cluster) =>
+  (cluster.snapshot.idlyTracedVhosts ?? []).flatMap((vhost) => {
+    const {routing} = cluster.state(vhost)
+    // The virtual host is not in this snapshot, or a queue that is down may be bound.
+    if (!routing.findExchange(traceExchange) || routing.queuesWithUnknownBindings.length > 0) return []
+    const message = `has tracing on, which slows the broker down, but nothing is bound to ${traceExchange}: turn it off`
+    return {objects: [vhostSubject(vhost)], message, command: ['trace_off', '-p', vhost]}
+  }),
 )
 
 export const mixedVersionsRule = healthRule('mixed-versions', 'version', ({nodeVersions, hasMixedVersions}) => {

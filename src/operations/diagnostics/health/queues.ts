@@ -10,6 +10,7 @@ import {
 } from '../../../model/queue_counts.js'
 import type {QueueSnapshot} from '../../snapshot/history.js'
 import {leaderlessProblem} from '../../state/leaderless_queues.js'
+import {toEnd} from '../../state/shovels.js'
 import {toMoveNamePattern} from '../../temporary.js'
 import {
   hasBeenDrainedByPolling,
@@ -19,7 +20,7 @@ import {
   recentSeconds,
   sumRecentIncreases,
 } from '../activity.js'
-import {healthRule} from '../cluster_view.js'
+import {type ClusterView, healthRule} from '../cluster_view.js'
 import {findingsByVhost, queueCommandArgs, queueFinding, vhostSubject} from '../finding.js'
 
 export const queueDownRule = healthRule('queue-down', 'down', ({queues, snapshot: {nodes}}) => {
@@ -82,12 +83,34 @@ export const noSpareMemberRule = healthRule('no-spare-member', 'replication', ({
   }))
 })
 
+/** Reports streams that a cluster does not replicate. */
+export const singleReplicaRule = healthRule('single-replica', 'replication', ({queues, snapshot: {nodes}}) =>
+  queues.flatMap((queue) => {
+    const {type, members = []} = queue
+    if (type !== 'stream' || members.length !== 1 || !isAvailable(queue)) return []
+    const other = nodes.find(
+      ({name, running, being_drained: isDrained}) => running && !isDrained && name !== members[0],
+    )
+    if (!other) return []
+    return {
+      ...queueFinding(queue, `is a stream with one replica, and would be lost with ${members[0]}: add replicas`),
+      command: ['streams', ...queueCommandArgs('add_replica', queue), other.name],
+    }
+  }),
+)
+
 export const unsynchronisedMirrorRule = healthRule('unsynchronised-mirror', 'replication', ({snapshot}) =>
   (snapshot.unsynchronisedQueues ?? []).map((queue) => ({
     ...queueFinding(queue, 'has an unsynchronised mirror, and can lose messages if that mirror is promoted'),
     command: queueCommandArgs('sync_queue', queue),
   })),
 )
+
+/** A shovel that lacks its destination requeues its messages each time it restarts, and has a finding of its own. */
+const feedsBrokenShovel = ({snapshot}: ClusterView, {vhost, name}: QueueSnapshot) =>
+  snapshot.missingEnds
+    ?.map(({shovel}) => toEnd(shovel, 'src'))
+    .some((end) => end.localVhost === vhost && end.queue === name)
 
 /** The broker has no counters per message, so a redelivery loop is inferred from sustained redeliveries. */
 export const redeliveryLoopRule = healthRule('redelivery-loop', 'stuck', (cluster) =>
@@ -102,6 +125,7 @@ export const redeliveryLoopRule = healthRule('redelivery-loop', 'stuck', (cluste
     // The shovels of a move with --rate requeue what they have prefetched. An empty queue has no message left to loop.
     const moveName = toMoveNamePattern(queue)
     if (queue.messages === 0 || cluster.snapshot.exchanges.some(({name}) => moveName.test(name))) return []
+    if (feedsBrokenShovel(cluster, queue)) return []
     const counts = `${formatQuantity(redelivered, 'redelivery', 'redeliveries')} and ${formatQuantity(acknowledged, 'acknowledgement')}`
     return {
       ...queueFinding(

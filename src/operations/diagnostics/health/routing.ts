@@ -1,3 +1,4 @@
+import {type Connection, getClientName} from '../../../client/api/connections/index.js'
 import type {MetricDetails} from '../../../client/api/statistics.js'
 import {groupBy} from '../../../lib/collections.js'
 import {formatPerSecond} from '../../../lib/numbers.js'
@@ -29,7 +30,7 @@ export const unroutableRule = healthRule('unroutable', 'data-loss', (cluster) =>
     (channel) =>
       dropRate(channel) > 0 &&
       dropRate(channel) >= minDropRatio * toRate(channel.message_stats?.publish_details) &&
-      !cluster.findConnection(channel.connection_details?.name)?.protocol?.startsWith('MQTT'),
+      !isExplained(cluster, cluster.findConnection(channel.connection_details?.name)),
   )
   return [...groupBy(droppingChannels, ({vhost}) => vhost)].flatMap(([vhost, vhostChannels]) => {
     const exchanges = cluster.snapshot.exchanges.filter(
@@ -59,6 +60,13 @@ export const unroutableRule = healthRule('unroutable', 'data-loss', (cluster) =>
   })
 })
 
+/** Whether a connection uses MQTT, or belongs to a shovel that is reported for its missing destination. */
+const isExplained = ({snapshot}: ClusterView, connection: Connection | undefined) =>
+  connection?.protocol?.startsWith('MQTT') ||
+  snapshot.missingEnds?.some(
+    ({shovel, vhost}) => connection?.vhost === vhost && getClientName(connection) === `Shovel ${shovel.name}`,
+  )
+
 const sumDropRates = (channels: readonly ChannelSnapshot[]) =>
   channels.reduce((sum, channel) => sum + dropRate(channel), 0)
 
@@ -80,15 +88,17 @@ const isCeleryBroadcast = ({name}: ExchangeSnapshot) => name === 'celeryev' || n
 function withoutCeleryEvents(cluster: ClusterView, channels: ChannelSnapshot[], exchanges: ExchangeSnapshot[]) {
   const isCelery = (channel: ChannelSnapshot) => mayBeCelery(cluster.findConnection(channel.connection_details?.name))
   const broadcastRate = sumPublishRates(exchanges.filter(isCeleryBroadcast))
-  const isExplained = mayExplain(broadcastRate, sumDropRates(channels.filter(isCelery)))
-  return isExplained ? channels.filter((channel) => !isCelery(channel)) : channels
+  const areBroadcasts = mayExplain(broadcastRate, sumDropRates(channels.filter(isCelery)))
+  return areBroadcasts ? channels.filter((channel) => !isCelery(channel)) : channels
 }
 
 /**
- * `trace_tail` shows the routing keys, but binds a temporary queue, which could trigger auto-deletion or divert
- * messages from an alternate exchange.
+ * `trace_tail` shows the routing keys. Without tracing, it binds a temporary queue, which cannot match every key of a
+ * direct exchange, and could trigger auto-deletion or divert messages from an alternate exchange.
  */
 function suggestCommand(vhost: string, [exchange, ...others]: readonly ExchangeSnapshot[]): string[] {
+  if (exchange?.type === 'direct' && others.length === 0)
+    return ['trace_tail', '-p', vhost, '--enable', `--published=${exchange.name || 'amq.default'}`, '--count', '5']
   const canTap =
     exchange?.type === 'topic' &&
     !exchange.auto_delete &&

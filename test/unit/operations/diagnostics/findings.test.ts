@@ -476,6 +476,7 @@ describe('the severity of a finding', () => {
       'redelivery-loop',
       'shovel-down',
       'federation-link-down',
+      'missing-upstream',
       'interrupted-replacement',
       'messages-in-temporary-queue',
       'interrupted-deletion',
@@ -513,8 +514,8 @@ describe('the severity of a finding', () => {
     [4, 'error'],
   ])('for no consumer after 5 acknowledgements, if moves have delivered %d messages, is %s', (moved, severity) => {
     const queues = [queue('a', {...waiting, message_stats: {...abandoned, ack: 5}})]
-    const exchanges = [{vhost: '/', name: 'b.rmqctl', type: 'fanout', message_stats: {publish_in: moved}}]
-    expect(find({queues, exchanges: exchanges as Snapshot['exchanges']})).toMatchObject([{severity}])
+    const exchanges = [{...exchange('b.rmqctl', 'fanout'), message_stats: {publish_in: moved}}]
+    expect(find({queues, exchanges})).toMatchObject([{severity}])
   })
 
   it.each([
@@ -824,4 +825,60 @@ it('the finding of a crashed federation link omits the message in its exit reaso
   const findings = JSON.stringify(federationLinkDownRule.find({snapshot: {links}} as never))
   expect(findings).toContain('badarg')
   expect(findings).not.toContain('s3cret')
+})
+
+describe('names of objects that do not exist', () => {
+  const exchanges = [exchange('', 'direct'), exchange('events', 'fanout', {policy: 'p'})]
+  const withPolicy = (definition: object, facts: Partial<Snapshot> = {}) =>
+    find({exchanges, policies: [policy('p', '^events$', 0, definition)], upstreams: [], ...facts}).map(({rule}) => rule)
+
+  it.each([
+    [{'federation-upstream': 'paris'}, ['missing-upstream']],
+    [{'federation-upstream-set': 'offices'}, ['missing-upstream']],
+    [{'federation-upstream-set': 'all'}, []],
+    [{'alternate-exchange': 'rest'}, ['missing-target']],
+    [{'alternate-exchange': 'events'}, []],
+    [{'dead-letter-exchange': 'dead'}, ['missing-target']],
+    [{'dead-letter-exchange': '', 'dead-letter-routing-key': 'dead'}, ['missing-target']],
+    [{'dead-letter-exchange': ''}, []],
+  ])('in a policy with %j are %j', (definition, rules) => {
+    expect(withPolicy(definition)).toEqual(rules)
+  })
+
+  it('are not assumed of what the user cannot see', () => {
+    expect(withPolicy({'federation-upstream': 'paris'}, {upstreams: undefined})).toEqual([])
+    expect(withPolicy({'alternate-exchange': 'rest'}, {exchanges: []})).toEqual([])
+  })
+
+  it('include the alternate exchange in the arguments of an exchange', () => {
+    const orders = exchange('orders', 'direct', {arguments: {'alternate-exchange': 'rest'}})
+    expect(find({exchanges: [...exchanges, orders]})).toMatchObject([
+      {rule: 'missing-target', objects: [{name: 'orders'}]},
+    ])
+  })
+
+  it.each([
+    ['running', 'broken-shovel'],
+    ['terminated', 'shovel-down'],
+  ])('of a %s shovel are reported once, as %s', (state, rule) => {
+    const shovel = {vhost: '/', name: 'link', state}
+    const end = {shovel, side: 'dest', kind: 'exchange', vhost: 'eu', name: 'audit', isDeclaredAtStart: false} as const
+    const message = expect.stringContaining('its destination exchange "audit" in vhost "eu" does not exist')
+    expect(find({shovels: [shovel], missingEnds: [end]})).toMatchObject([{rule, severity: 'error', message}])
+  })
+})
+
+it.each([
+  [['a'], ['a', 'b', 'c'], ['streams add_replica -p / log b']],
+  [['a', 'b'], ['a', 'b', 'c'], []],
+  [['a'], ['a'], []],
+])('a stream on %j of the nodes %j needs %j', (members, names, commands) => {
+  const queues = [queue('log', {type: 'stream', members, online: members})]
+  const nodes = names.map((name) => ({name, running: true, mem_used: 1}))
+  expect(find({queues, nodes}).map(({command}) => command?.join(' '))).toEqual(commands)
+})
+
+it('idle tracing is reported only for a virtual host whose bindings the user can see', () => {
+  const facts = {exchanges: [exchange('amq.rabbitmq.trace', 'topic')], idlyTracedVhosts: ['/', 'hidden']}
+  expect(find(facts)).toMatchObject([{rule: 'idle-tracing', command: ['trace_off', '-p', '/']}])
 })
