@@ -4,6 +4,7 @@ import {ignoreError, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {federates} from '../../model/policy.js'
 import {keyOf} from '../../model/topology.js'
+import {withOwnUrisAsLocal} from '../state/own_uris.js'
 import {findMissingEnds} from './shovel_ends.js'
 import {filterByVhost, type ShovelSnapshot, type Snapshot} from './snapshot.js'
 
@@ -25,10 +26,11 @@ export function createLinkParameterLoader(client: HttpClient, vhost: string | un
     lists ??= Promise.all(['shovel', 'federation-upstream', 'federation-upstream-set'].map(list))
     const [definitions = [], singles, sets] = await lists
     const values = new Map(filterByVhost(definitions, scope).map((each) => [keyOf(each), each.value]))
-    const shovels = snapshot.shovels.map((each) => ({
+    const defined = snapshot.shovels.map((each) => ({
       ...each,
       value: values.get(keyOf({vhost: '', ...each})) ?? toValue(each),
     }))
+    const shovels = await withOwnUrisAsLocal(client, defined)
     const {missing, hidden} = await findMissingEnds(client, {...snapshot, shovels})
     const upstreams = singles && sets && filterByVhost([...singles, ...sets], scope)
     if (!upstreams && snapshot.policies.some(({definition}) => federates(definition)))

@@ -98,6 +98,14 @@ describe.concurrent('doctor', () => {
     expect((await diagnoseAsMonitor()).findings).toMatchObject(expected)
   })
 
+  it('knows this cluster by its host and port', async ({expect}) => {
+    const vhost = await addVhost('missing-by-host')
+    await startShovel(vhost, {'src-queue': 'in', 'dest-uri': `${broker.amqpUrl}/${vhost}`, 'dest-queue': 'out'})
+    expect(await diagnose(vhost)).toEqual([])
+    await send('DELETE', `/queues/${vhost}/out`)
+    expect(await diagnose(vhost)).toMatchObject([finding('broken-shovel', 'error', 'link')])
+  })
+
   it('names the deleted virtual host of a shovel that is down', async ({expect}) => {
     const [vhost, other] = [await addVhost('missing-vhost'), await addVhost('missing-other')]
     await startShovel(vhost, {'src-queue': 'in', 'dest-uri': `amqp:///${other}`, 'dest-queue': 'out'})

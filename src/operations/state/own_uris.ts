@@ -1,10 +1,10 @@
-import {findListeners} from '../../../client/api/cluster.js'
-import {toLocalUri} from '../../../client/api/shovels.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {isLoopback} from '../../../client/http/options.js'
-import {listUris, parseUri} from '../../../lib/amqp_uri.js'
-import type {JsonObject} from '../../../lib/json.js'
-import {mapScalars} from '../kinds/values.js'
+import {findListeners} from '../../client/api/cluster.js'
+import {toLocalUri} from '../../client/api/shovels.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {isLoopback} from '../../client/http/options.js'
+import {listUris, parseUri} from '../../lib/amqp_uri.js'
+import {mapValues} from '../../lib/collections.js'
+import {isObject, type Json} from '../../lib/json.js'
 
 const defaultPorts = {amqp: 5672, amqps: 5671}
 
@@ -13,7 +13,7 @@ const defaultPorts = {amqp: 5672, amqps: 5671}
  * be a loopback address or that of a node, and the port that of a listener: `GET /api/overview`. A user who cannot see the
  * listeners gets the default ports of the serving node.
  */
-export async function withOwnUrisAsLocal(client: HttpClient, shovels: JsonObject[]): Promise<JsonObject[]> {
+export async function withOwnUrisAsLocal<T extends {value?: Json}>(client: HttpClient, shovels: T[]): Promise<T[]> {
   if (!shovels.some(({value}) => listUris(value).some(({uri}) => parseUri(uri)?.address))) return shovels
   const {node} = await client.getServingNode()
   const listeners = (await findListeners(client)) ?? Object.values(defaultPorts).map((port) => ({node, port}))
@@ -23,8 +23,12 @@ export async function withOwnUrisAsLocal(client: HttpClient, shovels: JsonObject
     const isHost = (name: string) => isLoopback(hostname) || name.toLowerCase().endsWith(`@${hostname}`)
     return listeners.some((listener) => listener.port === number && isHost(listener.node))
   }
-  return mapScalars(shovels, (value) => {
-    const vhost = typeof value === 'string' ? parseUri(value)?.vhost : undefined
-    return vhost !== undefined && isOwn(String(value)) ? toLocalUri(vhost) : value
-  }) as JsonObject[]
+  const rewrite = (setting: Json): Json => {
+    if (Array.isArray(setting)) return setting.map(rewrite)
+    const vhost = typeof setting === 'string' ? parseUri(setting)?.vhost : undefined
+    return vhost !== undefined && isOwn(String(setting)) ? toLocalUri(vhost) : setting
+  }
+  return shovels.map((shovel) =>
+    isObject(shovel.value) ? {...shovel, value: mapValues(shovel.value, rewrite)} : shovel,
+  )
 }
