@@ -48,7 +48,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
   static override isExtension = true
   static override summary = 'Print messages as they pass through the broker'
   static override description =
-    'Print copies of published and delivered messages until you press Ctrl-C. This requires firehose tracing, which reduces broker throughput. --exchange needs it only for the unroutable messages of a direct exchange'
+    'Print copies of published and delivered messages until you press Ctrl-C. This requires firehose tracing, which reduces broker throughput. --exchange needs it only to tell which messages are unroutable'
   static override usage = 'trace_tail [--published [<exchange>]] [--delivered [<queue>]] [--exchange <exchange[:key]>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --exchange events:invoice.#',
@@ -108,7 +108,9 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     const {vhost, exchange} = this.flags
     if (exchange === undefined) await assertTraceTargetsExist(this.client, vhost, this.flags)
     const source =
-      exchange === undefined ? toFirehoseSource(this.flags) : await resolveExchangeSource(this.client, vhost, exchange)
+      exchange === undefined
+        ? toFirehoseSource(this.flags)
+        : await resolveExchangeSource(this.client, vhost, exchange, this.flags.enable)
     const usesTracing = exchange === undefined || (await this.#tracesOtherKeys(source))
     if (this.isDryRun) {
       const {name} = new TapQueue(this.client, vhost, tapPrefix)
@@ -180,7 +182,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
   async #noteBlindSpot({exchange, missesOtherKeys}: TraceSource, isTraced: boolean): Promise<void> {
     if (missesOtherKeys && !isTraced)
       this.io.warn(
-        `Note: unroutable messages are not shown, because only the bound keys of the direct exchange '${exchange}' can be followed without tracing. To see them, add --enable, as an administrator.`,
+        `Note: unroutable messages are not shown, because only the bound keys of '${exchange}' can be followed without tracing. To see them, add --enable, as an administrator.`,
       )
     if (isTraced && Number((await listStates(this.client))?.length) > 1)
       this.io.warn(

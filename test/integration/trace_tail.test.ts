@@ -1,4 +1,5 @@
 import {once} from 'node:events'
+import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
@@ -126,6 +127,38 @@ describe('trace_tail', {timeout: 120_000}, () => {
     })
     expect([await isTracing(), await queueNames()]).toEqual([false, ['invoices']])
     expect((await rmqctl('trace_tail', '--exchange', 'amq.direct', '--timeout', '1')).stderr).toContain('add --enable')
+  })
+
+  it('marks the unroutable messages of a topic exchange with --enable', async () => {
+    const act = async () => {
+      await expect
+        .poll(async () => (await callApi(broker, 'GET', `/exchanges/${v}/amq.rabbitmq.trace/bindings/source`)).body)
+        .toHaveLength(1)
+      await publish('one', 'invoce.paid')
+    }
+    const {stdout} = await tail(['--exchange', 'amq.topic', '--enable', '--count', '1'], act)
+    expect(stdout).toBe('published  amq.topic  invoce.paid  -> no queue  one\n')
+  })
+
+  it('lets the broker go on returning the unroutable messages of a publisher that sets mandatory', async () => {
+    const connection = await amqp.connect(`${broker.amqpUrl}/${v}`)
+    const listChannels = async () => (await callApi(broker, 'GET', `/vhosts/${v}/channels`)).body
+    onTestFinished(async () => {
+      await connection.close()
+      await expect.poll(listChannels).toEqual([])
+    })
+    const channel = await connection.createConfirmChannel()
+    const returned: string[] = []
+    channel.on('return', ({content}) => returned.push(String(content)))
+    const send = async (key: string, text: string) => {
+      channel.publish('amq.topic', key, Buffer.from(text), {mandatory: true})
+      await channel.waitForConfirms()
+    }
+    await send('other', 'before')
+    await expect.poll(listChannels).toMatchObject([{message_stats: {return_unroutable: 1}}])
+    const act = () => send('other', 'during').then(() => send('invoice.paid', 'routed'))
+    const {stdout} = await tail(['--exchange', 'amq.topic', '--count', '1'], act)
+    expect([stdout, returned]).toEqual(['published  amq.topic  invoice.paid  routed\n', ['before', 'during']])
   })
 
   it('does not turn tracing off without --enable, although a queue is named like the temporary queue of such a run', async () => {

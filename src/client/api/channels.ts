@@ -22,7 +22,7 @@ export interface Channel {
   /** The prefetch limit that all consumers of the channel share. Only up to 3.x. */
   global_prefetch_count?: number
   idle_since?: string
-  message_stats?: PollCounters & {publish?: number}
+  message_stats?: PollCounters & {publish?: number; return_unroutable?: number}
   /** Empty while the connection is not in the statistics, because it has just been opened or closed. */
   connection_details?: {name?: string}
   /** The client-provided name of the connection. Added by `connections.withClientNames`. */

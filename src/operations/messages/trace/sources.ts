@@ -1,16 +1,17 @@
 import * as bindings from '../../../client/api/bindings/index.js'
+import * as channels from '../../../client/api/channels.js'
 import * as exchanges from '../../../client/api/exchanges/index.js'
 import {listInVhost} from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {ToolError} from '../../../lib/errors.js'
+import {ignoreError, ToolError} from '../../../lib/errors.js'
 import {Routing} from '../../../model/routing.js'
 
 /** The exchange and routing keys that a tap queue is bound with to receive copies of messages. */
 export interface TraceSource {
   exchange: string
   keys: readonly string[]
-  /** Set for a whole direct exchange, on which no binding matches every key. Only the firehose has its other messages. */
+  /** Set if the tap can or may have only the keys of the other bindings. Only the firehose has the other messages. */
   missesOtherKeys?: true
 }
 
@@ -57,28 +58,58 @@ const tappableExchangeTypes = ['direct', 'fanout', 'topic', 'headers']
  * Resolves `trace_tail --exchange` to the bindings of its tap. A direct exchange defaults to the keys of its bindings.
  *
  * @param spec `exchange` or `exchange:key`; both parts may contain colons
+ * @param mayTrace whether the firehose can supply the unroutable messages, so that the tap need not match them
  * @throws ToolError (65) if the exchange does not exist, (69) if the queue cannot be bound to it, as when that would
  *   divert messages or cause an auto-delete exchange to be deleted
  */
-export async function resolveExchangeSource(client: HttpClient, vhost: string, spec: string): Promise<TraceSource> {
+export async function resolveExchangeSource(
+  client: HttpClient,
+  vhost: string,
+  spec: string,
+  mayTrace: boolean,
+): Promise<TraceSource> {
   const {exchange, key} = await resolveExchangeSpec(client, vhost, spec)
   const {name, type} = exchange
-  const untappableError = (reason: string) =>
-    new ToolError(`${reason}: use --published ${name || 'amq.default'}, which needs tracing.`, 'unavailable')
-  if (name === '') throw untappableError('no queue can be bound to the default exchange')
+  if (name === '') throw untappableError(name, 'no queue can be bound to the default exchange')
   if (!tappableExchangeTypes.includes(type))
-    throw untappableError(`exchange '${name}' of type ${type} would divert messages from its other queues`)
+    throw untappableError(name, `exchange '${name}' of type ${type} would divert messages from its other queues`)
   const policies = exchange.policy ? await listInVhost(client, 'policies', vhost) : []
   // The tap would match otherwise unroutable messages, which would then not reach the alternate exchange.
   if (new Routing({exchanges: [exchange], bindings: [], policies}).findAlternateExchange(name) !== undefined)
-    throw untappableError(`exchange '${name}' has an alternate exchange, which would miss messages`)
+    throw untappableError(name, `exchange '${name}' has an alternate exchange, which would miss messages`)
   // The broker deletes an auto-delete exchange with its last binding, which would be that of the tap.
   if (exchange.auto_delete === true && (await fetchBindingKeys(client, vhost, name)).size === 0)
-    throw untappableError(`exchange '${name}' is auto-delete and has no bindings, so following it would delete it`)
-  if (key !== undefined) return {exchange: name, keys: [key]}
-  if (type !== 'direct') return {exchange: name, keys: ['#']}
+    throw untappableError(
+      name,
+      `exchange '${name}' is auto-delete and has no bindings, so following it would delete it`,
+    )
+  return key === undefined ? chooseKeys(client, {vhost, name, type}, mayTrace) : {exchange: name, keys: [key]}
+}
+
+const untappableError = (name: string, reason: string) =>
+  new ToolError(`${reason}: use --published ${name || 'amq.default'}, which needs tracing.`, 'unavailable')
+
+async function chooseKeys(
+  client: HttpClient,
+  {vhost, name, type}: Record<'vhost' | 'name' | 'type', string>,
+  mayTrace: boolean,
+): Promise<TraceSource> {
   const keys = await fetchBindingKeys(client, vhost, name)
-  return {exchange: name, keys: [...keys], missesOtherKeys: true}
+  const wholeExchange = {exchange: name, keys: ['#']}
+  if (type === 'fanout' ? keys.size > 0 : type === 'topic' && keys.has('#')) return wholeExchange
+  const boundKeys = {exchange: name, keys: [...keys], missesOtherKeys: true} as const
+  if (type === 'direct' || (mayTrace && type !== 'headers')) return boundKeys
+  if (!(await hasReturnedMessages(client, vhost))) return wholeExchange
+  if (type !== 'headers') return boundKeys
+  throw untappableError(name, `exchange '${name}' would no longer return unroutable messages to their publishers`)
+}
+
+/** Whether a connected publisher sets `mandatory` and has had a message returned. A tap that matched it would prevent that. */
+async function hasReturnedMessages(client: HttpClient, vhost: string): Promise<boolean> {
+  const listed = await channels
+    .list(client, ['name', 'message_stats.return_unroutable'], vhost)
+    .catch(ignoreError(ToolError))
+  return listed?.some(({message_stats: stats}) => stats?.return_unroutable) === true
 }
 
 async function fetchBindingKeys(client: HttpClient, vhost: string, exchange: string): Promise<Set<string>> {
