@@ -1,6 +1,7 @@
 import {mkdtemp, rm} from 'node:fs/promises'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
+import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
 import {afterAll, describe, it, type TestContext, vi} from 'vitest'
 import {startNode} from '../../helpers/live/dedicated_brokers.js'
@@ -159,5 +160,27 @@ it('delete_queue prints the count of a classic queue, but not the stale one of a
     await fillQueue(broker, 'counted', type, 3)
     const {stdout} = await runRmqctl(broker, ['delete_queue', '-q', '-p', 'counted', type])
     expect(stdout).toBe(`Queue was successfully deleted${suffix}\n`)
+  }
+})
+
+it('lists a client whose connections are too short-lived for statistics', async ({expect, onTestFinished}) => {
+  await send('PUT', '/users/flapper', {password: 's3cret', tags: ''})
+  await createVhost(broker, 'flapping', ['guest', 'flapper'])
+  const url = `${broker.amqpUrl.replace(/\/\/.*@/, '//flapper:s3cret@')}/flapping`
+  const closings: Promise<unknown>[] = []
+  const flap = async () => {
+    const connection = (await amqp.connect(url)).on('error', () => {})
+    await sleep(1000)
+    await connection.close()
+  }
+  const timer = setInterval(() => closings.push(flap()), 200)
+  onTestFinished(async () => {
+    clearInterval(timer)
+    await Promise.all(closings)
+  })
+  await sleep(1000)
+  for (let run = 0; run < 3; run++) {
+    const argv = ['-s', 'list_connections', '-p', 'flapping', 'user', 'connected_at']
+    expect((await runRmqctl(broker, argv, asRmqctl)).stdout).toMatch(/^flapper\t/)
   }
 })

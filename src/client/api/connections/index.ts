@@ -141,10 +141,15 @@ async function awaitKnown(client: HttpClient, request: ConnectionRequest): Promi
     const isAwaited = inferredProtocol === undefined || (inferredProtocol === protocol && needsWait)
     return [isAwaited ? connection : {...connection, inferredProtocol, ...(needsState && {state: 'running'})}]
   }
-  const connections = await client.waitFor('the statistics of new connections', () =>
+  const initial = known.flatMap(classify)
+  let latest = known
+  const awaited = await client.waitFor('the statistics of new connections', () =>
     awaitNewObjects({
-      initial: known.flatMap(classify),
-      list: async () => (await listKnown(client, fields, vhost)).flatMap(classify),
+      initial,
+      list: async () => {
+        latest = await listKnown(client, fields, vhost)
+        return latest.flatMap(classify)
+      },
       selectPending: (listed) => listed.filter(hasUnknownProtocol),
       isPending: (connection) => lacksStatistics(client, connection),
       intervalMs: 500,
@@ -152,9 +157,18 @@ async function awaitKnown(client: HttpClient, request: ConnectionRequest): Promi
       timeoutMs: Math.min(collectionDelayMs, client.remainingMs - 3000),
     }),
   )
+  const connections = [...awaited, ...selectSuccessors(initial.filter(hasUnknownProtocol), latest, newKeys)]
   if (connections.some(hasUnknownProtocol))
     client.warn('some connections have no statistics yet, so the result is incomplete.')
   return connections
+}
+
+/** A client that keeps reconnecting may never have statistics. Its later connections stand for those that have closed. */
+function selectSuccessors(awaited: Connection[], latest: Connection[], newKeys: ReadonlySet<string>): Connection[] {
+  const clientOf = ({user, vhost, peer_host: host, port}: Connection) => JSON.stringify([user, vhost, host, port])
+  const open = new Set(latest.map(keyOf))
+  const clients = new Set(awaited.filter((each) => !open.has(keyOf(each))).map(clientOf))
+  return latest.filter((each) => isUnreported(each) && !newKeys.has(keyOf(each)) && clients.has(clientOf(each)))
 }
 
 const hasUnknownProtocol = (connection: Connection) => isUnreported(connection) && !connection.inferredProtocol
