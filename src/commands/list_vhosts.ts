@@ -18,7 +18,8 @@ export default class ListVhosts extends ListCommand<typeof ListVhosts, Vhost> {
 
   protected readonly listing = {subject: 'vhosts'}
 
-  protected override items(requiredFields: string[]) {
+  protected override async items(requiredFields: string[]) {
+    if (requiredFields.includes('tracing') && !this.isReportPart) await this.node.assertServing('tracing')
     return vhosts.list(this.client, requiredFields)
   }
 

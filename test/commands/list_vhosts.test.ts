@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testList} from '../helpers/base_commands.js'
-import {management, mockWhoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (columns = 'name') => management().get('/api/vhosts').query({columns, disable_stats: 'true'})
@@ -46,6 +46,12 @@ describe('list_vhosts', () => {
       expect(stdout).toBe(`[\n{"${column}":${json}}\n]\n`)
     })
   }
+
+  it('does not pass off the tracing of the serving node as that of another', async () => {
+    mockOverview()
+    const outcome = await run('list_vhosts', '-n', 'other@localhost', 'name', 'tracing')
+    expect(outcome).toMatchObject({exitCode: 69, stderr: expect.stringContaining('use the URL of other@localhost')})
+  })
 
   it('omits unset columns, also in the header', async () => {
     get('name,description,default_queue_type,tracing').reply(200, [{name: 'orders', tracing: true}])
