@@ -78,6 +78,12 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
         `Note: streams report no ${sort}, so they are sorted last. describe_queue shows their segments.`,
         this.io,
       )
+    const lacksAge = ({type, messages}: queues.Queue) => (type === 'quorum' || type === 'stream') && messages !== 0
+    if (query.testedColumns.includes('head_message_timestamp') && items.some(lacksAge))
+      this.io.warnOnce(
+        'Note: quorum queues and streams report no head_message_timestamp. get_messages shows their messages.',
+        this.io,
+      )
     const hasCounts = fields.some((field) => /^(message|consumer|memory)/.test(field))
     // The base class names the queues whose unknown values affect the selection or the order.
     if (!hasCounts || fields.includes('state') || query.dependsOnUnknown) return

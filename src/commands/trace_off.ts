@@ -4,6 +4,8 @@ import * as vhosts from '../client/api/vhosts/index.js'
 
 export default class TraceOff extends ApiCommand<typeof TraceOff> {
   static override summary = 'Disable firehose tracing in a virtual host'
+  static override description =
+    'Disable firehose tracing in a virtual host, on the serving node. Each node has its own setting'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders']
   static override section = 'Virtual hosts'
   static override guides = ['firehose', 'vhosts']

@@ -1,8 +1,12 @@
 /** The lowest Jaro similarity at which a name is suggested, as in Elixir's "did you mean". */
-const threshold = 0.77
+const defaultThreshold = 0.77
 
 /** Returns the most similar candidate, as rabbitmqctl does, or `undefined` if none is close enough. */
-export function findClosestMatch(input: string, candidates: Iterable<string>): string | undefined {
+export function findClosestMatch(
+  input: string,
+  candidates: Iterable<string>,
+  threshold = defaultThreshold,
+): string | undefined {
   const ranked = [...candidates].sort().map((name) => ({name, score: jaroSimilarity(name, input)}))
   const best = ranked.reduce((a, b) => (b.score > a.score ? b : a), {name: '', score: 0})
   return best.score >= threshold ? best.name : undefined

@@ -84,8 +84,12 @@ export function findColumn(columns: Columns<never>, name: string): Column<never>
   return {requiredFields: table.requiredFields, read, unknown: table.unknown, isExtension: true}
 }
 
-/** A dot in `path` either belongs to a key or separates two. The whole path is tried as a key first. */
+/** A dot in `path` either belongs to a key or separates two. The whole path is tried as a key first. A list gives a list. */
 export function findKey(table: unknown, path: string): Json | undefined {
+  if (Array.isArray(table)) {
+    const values = table.map((each) => findKey(each, path)).filter((value) => value !== undefined)
+    return values.length > 0 ? values.flat() : undefined
+  }
   if (!isObject(table)) return undefined
   if (Object.hasOwn(table, path)) return table[path]
   return Object.keys(table)

@@ -113,11 +113,20 @@ describe('publish_message and get_messages', () => {
     expect(refused).toMatchObject({exitCode: 77, stderr: expect.stringMatching(/access to exchange/)})
   })
 
-  it('print nothing for an empty queue, and exit with 65 for none and with 69 for a stream', async () => {
-    await Promise.all([declare('empty'), declare('stream', 'stream')])
+  it('print nothing for an empty queue, and exit with 65 for none', async () => {
+    await declare('empty')
     expect(await rmqctl(['get_messages', 'empty'])).toEqual({exitCode: 0, stdout: '', stderr: ''})
     expect((await rmqctl(['get_messages', 'nowhere'])).exitCode).toBe(65)
-    expect((await rmqctl(['get_messages', 'stream'])).exitCode).toBe(69)
+  })
+
+  it('read a stream from an offset, and remove nothing from it', async () => {
+    await declare('stream', 'stream')
+    await rmqctl(['publish_message', '--routing-key', 'stream', '--each-line', 'a\nb\nc'])
+    expect((await rmqctl(['get_messages', '--remove', 'stream'])).exitCode).toBe(69)
+    const read = (offset: string) => rmqctl(['get_messages', '--raw', '--offset', offset, 'stream'])
+    expect(await read('1')).toEqual({exitCode: 0, stdout: 'b\nc\n', stderr: ''})
+    const stderr = "Warning: 'stream' has nothing from there on: its offsets are 0 to 2.\n"
+    expect(await read('1800000000')).toEqual({exitCode: 0, stdout: '', stderr})
   })
 
   it('keep a header that is too long for a number', async () => {

@@ -17,6 +17,7 @@ import {type ListFlags, ListQuery} from '../lists/list_query.js'
 import {type UnknownRow, warnOfUnknownRows} from '../lists/unknown_rows.js'
 import type {Effect} from '../parser/command_class.js'
 import {listFlags, timeout} from '../parser/flags.js'
+import {KeyTypos} from '../views/key_typos.js'
 import {ApiCommand, type ApiFlags} from './api.js'
 import {workOrWatch} from './watch.js'
 
@@ -242,7 +243,9 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     const drainMs = this.flags.timeout === undefined ? Number.POSITIVE_INFINITY : maxDrainMs
     const unprinted: R[] = []
     let isContinued = false
+    const typos = new KeyTypos(query.testedColumns.filter((name) => !query.columns[name]))
     for await (const batch of this.#fetchBatches(fields)) {
+      for (const item of batch) typos.observe((name) => query.columns[name]?.readTable?.(item as never))
       for (const row of query.listUndecided(batch)) this.#unknownRows.omitted.push(row)
       for (const item of query.sortByKey(query.filter(batch))) {
         if (canPrintEarly && unprinted.length === maxHeldItems) {
@@ -253,6 +256,8 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
         unprinted.push(item)
       }
     }
+    const typo = typos.describe('row')
+    if (typo) this.io.warnOnce(`Note: ${typo}.`, this.io)
     return {unprinted, isContinued}
   }
 

@@ -154,6 +154,8 @@ async function checkFile(client: HttpClient, io: Io, file: string, flags: Publis
     count++
     if (queue !== undefined) names.add(queue)
   }
+  const typo = flags.query.typos.describe('message')
+  if (typo) throw new ToolError(`nothing was published: ${typo}. Correct the condition, or omit it.`, 'dataError')
   await mapConcurrently(names.size > 1 ? [...names] : [], async (name) => {
     const exists = await queues.exists(client, flags.vhost, name).catch(ignoreError(InvalidName))
     if (exists === false) throw await queues.notFoundErrorWithHint(client, flags.vhost, name)

@@ -4,6 +4,7 @@ import {createNullHeaderWarner} from '../../client/api/messages/losses.js'
 import {runCheck} from '../../client/http/revalidation.js'
 import {ToolError} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
+import type {Queue} from '../../model/queue.js'
 import {backUpMessages} from '../../operations/messages/backup/backup.js'
 import {createLossError} from '../../operations/messages/backup/exceeded_messages.js'
 import {type Look, lookAtMessages} from '../../operations/messages/backup/look.js'
@@ -62,11 +63,14 @@ async function reportLook(read: Read, {received, lostCount, hiddenCount}: Look, 
   // Without --count, a summary or a search is content with any number.
   assertNoneCutOff(queue.name, received.length, await countCutOff(client, received, count))
   const isCountTooLow = read.count === received.length && hiddenCount === 0 && length <= safeCount
-  await results.assertConclusive(length - received.length, isCountTooLow ? 'Omit --count.' : searchAdvice)
+  await results.assertConclusive(length - received.length, isCountTooLow ? 'Omit --count.' : describeFullSearch(queue))
 }
 
-const searchAdvice =
-  "To search all, stop any consumers, take the messages out with --remove --count all --output-file, and select from the file with publish_message --from and --where. See 'rmqctl help guides/messages'."
+function describeFullSearch({type}: Queue): string {
+  const move =
+    type === 'quorum' ? 'move the messages to a classic queue with move_messages, or take them' : 'take the messages'
+  return `To search all, stop any consumers, and ${move} out with --remove --count all --output-file. Search that file, and publish it back with publish_message --from, which has --where too.`
+}
 
 /** Prints or saves the first messages of a classic or a quorum queue, and removes or rejects them. */
 export async function removeFromQueue(read: Read, ackMode: 'remove' | 'reject'): Promise<void> {

@@ -61,6 +61,8 @@ export class Results {
     else if (output.count === 0 && !(query.isSearch && output.format === 'text'))
       await output.print(scope.queue, this.#pending.flat())
     if (output.file) output.file.remainingCount = query.isSearch ? 0 : scope.ready - scope.inspected
+    const typo = query.typos.describe('message')
+    if (typo) context.io.warn(`Note: ${typo}.`)
     if (matchCount === undefined) return
     const start = scope.offset === undefined ? '' : `, from offset ${scope.offset}`
     context.io.alert(

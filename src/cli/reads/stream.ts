@@ -13,6 +13,8 @@ export async function readStream(read: Read, offset: Offset | undefined): Promis
     query.load(client, queue.vhost),
   ])
   const from = offset === undefined ? reader.first : await reader.resolve(offset)
+  if (from > reader.end && reader.end >= 0)
+    client.warn(`'${queue.name}' has nothing from there on: its offsets are ${reader.first} to ${reader.end}.`)
   const length = Math.max(0, reader.end - from + 1)
   const count = read.count ?? (offset === undefined ? chooseNewestCount(read, length) : length)
   const results = new Results(read)

@@ -1,4 +1,4 @@
-import {parseAgeMs, parseDateMs} from '../../lib/dates.js'
+import {parseAgeMs, parseDateMs, toEpochMs} from '../../lib/dates.js'
 import {isNumber, type Term} from '../../lib/erlang/term.js'
 import {ToolError, UnknownColumns, UsageError} from '../../lib/errors.js'
 import {formatApproximateDuration} from '../../lib/numbers.js'
@@ -51,6 +51,8 @@ function splitCondition(text: string, columns: Columns<never>): {column: string;
     throw new UsageError(`'${text}' has no value: to find empty ones, write '${column}~${emptyValuePattern}'`)
   if (operator === '~') return {column, operator, operand: spaceBefore === '' ? spaceAfter + operand : operand}
   if (operand.startsWith('=')) throw new UsageError(`'${text}' has an extra equals sign: remove it`)
+  if (operator === '=' && /^[<>]\s*-?\d/.test(operand))
+    throw new UsageError(`'${text}' has no such operator: write ${operand[0]}=`)
   if ((spaceBefore === '') !== (spaceAfter === '') || /\s$/.test(operand))
     throw new UsageError(`'${text}' has an extra space: remove it`)
   return {column, operator, operand}
@@ -60,8 +62,8 @@ function splitCondition(text: string, columns: Columns<never>): {column: string;
 export function parseCondition(text: string, columns: Columns<never>, now?: number): Condition {
   const {column, operator, operand} = splitCondition(text, columns)
   if (operator === '~') return createPatternCondition(column, operand)
-  const ageMs = columns[column]?.displayFormat === 'time' ? parseAgeOperand(text, operator, operand) : undefined
-  if (ageMs !== undefined) return createAgeCondition({column, operator, operand}, ageMs, now)
+  if (columns[column]?.displayFormat === 'time' || /^(\w+_)?timestamp$/.test(column))
+    return createTimeCondition({column, operator, operand}, now)
   const isRange = /[<>]/.test(operator)
   if (isRange && column.endsWith('version')) return createVersionCondition({column, operator, operand})
   const number = parseQuantity(operand)
@@ -80,33 +82,28 @@ export function parseCondition(text: string, columns: Columns<never>, now?: numb
   }
 }
 
-/** Checks the operand of a time column, and returns it in milliseconds if it is an age. @throws UsageError */
-function parseAgeOperand(text: string, operator: string, operand: string): number | undefined {
+/** Compares a time with a date, an epoch time or an age. For an age, `>2h` selects what is older. @throws UsageError */
+function createTimeCondition(parts: Pick<CellTest, 'column' | 'operator' | 'operand'>, now?: number): Condition {
+  const {column, operator, operand} = parts
+  const text = `${column}${operator}${operand}`
   const ageMs = parseAgeMs(operand)
-  if (ageMs === undefined && parseDateMs(operand) === undefined && !/^\d+$/.test(operand))
+  // A small number is an age without its unit.
+  const number = ageMs ?? (/^(0|\d{9,})$/.test(operand) ? toEpochMs(Number(operand)) : parseDateMs(operand))
+  if (number === undefined)
     throw new UsageError(`${text}: '${operand}' is not a date, or an age such as 90s, 15m, 2h or 7d`)
-  if (!/[<>]/.test(operator) && !/^\d+$|:/.test(operand))
-    throw new UsageError(`${text} names a single instant: compare with < or >`)
-  return ageMs
-}
-
-/** Compares how long ago a time was, so `>2h` selects what is older. */
-function createAgeCondition(
-  parts: Pick<CellTest, 'column' | 'operator' | 'operand'>,
-  ageMs: number,
-  now?: number,
-): Condition {
-  return {
-    column: parts.column,
-    operator: parts.operator,
-    isNumeric: false,
-    findViolation(value) {
-      if (!isNumber(value)) return describeUnknownValue(parts.column)
-      const age = (now ?? Date.now()) - Number(formatCell(value))
-      const text = `${formatApproximateDuration(age)} ago`
-      return findRangeViolation({...parts, number: ageMs, value: age, text})
-    },
+  const isRange = /[<>]/.test(operator)
+  if (!isRange && !/^\d+$|:/.test(operand)) throw new UsageError(`${text} names a single instant: compare with < or >`)
+  const findViolation = (value: Term) => {
+    const cell = formatCell(value)
+    const time = isNumber(value) ? toEpochMs(Number(cell)) : parseDateMs(cell)
+    if (time === undefined) return describeUnknownValue(column)
+    if (!isRange) return findEqualityViolation({...parts, number, value: time, text: `${time}`})
+    const age = (now ?? Date.now()) - time
+    const actual =
+      ageMs === undefined ? {value: time, text: cell} : {value: age, text: `${formatApproximateDuration(age)} ago`}
+    return findRangeViolation({...parts, number, ...actual})
   }
+  return {column, operator, isNumeric: false, findViolation}
 }
 
 /** Compares versions part by part, so that 5.10 is above 5.9. */

@@ -9,12 +9,10 @@ import {classify, type Traits, toIsoTime} from '../../operations/messages/summar
 import {loadVhost} from '../../operations/state/load.js'
 import {type Columns, column, findKey, fromJson} from '../../output/columns.js'
 import {type Condition, parseCondition} from './conditions.js'
+import {KeyTypos} from './key_typos.js'
 import {concatPayloads} from './messages.js'
 
 type Field = (message: ShownMessage, getTraits: () => Traits) => Json | undefined
-
-/** A timestamp is in seconds, but some clients write milliseconds. */
-const toMs = (timestamp: number): number => (timestamp < 1e11 ? timestamp * 1000 : timestamp)
 
 const fields: Record<string, Field> = {
   // Text within a binary payload is still found.
@@ -24,16 +22,10 @@ const fields: Record<string, Field> = {
   exchange: (message) => message.exchange,
   offset: (message) => ('offset' in message ? message.offset : undefined),
   ...Object.fromEntries(propertyNames.map((name): [string, Field] => [name, (each) => getProperties(each)[name]])),
-  timestamp: (message) => {
-    const {timestamp} = getProperties(message)
-    return typeof timestamp === 'number' ? toMs(timestamp) : undefined
-  },
   origin: (_, getTraits) => getTraits().origin,
   reason: (_, getTraits) => getTraits().reason,
   died_at: (_, getTraits) => getTraits().diedAtMs,
 }
-
-const timeFields = ['timestamp', 'died_at']
 
 /** The fields that depend on the topology of the virtual host. */
 const traitFields = ['routing_key', 'origin', 'reason', 'died_at']
@@ -56,6 +48,8 @@ interface QueryFlags {
 export class MessageQuery {
   readonly conditions: readonly Condition[]
   readonly by: readonly string[]
+  /** Has observed the messages that were passed to `includes`. */
+  readonly typos: KeyTypos
   readonly #fields: ReadonlyMap<string, Field>
   readonly #originsByQueue = new Map<string, Origins>()
   readonly #isSummary: boolean
@@ -67,12 +61,10 @@ export class MessageQuery {
     const names = [...where.flatMap((text) => /^[^!<>=~]+(?=[!<>=~])/.exec(text)?.[0].trimEnd() ?? []), ...this.by]
     this.#fields = new Map(names.map((name) => [name, getField(name)]))
     const columns: Columns<never> = Object.fromEntries(
-      names.map((name) => [name, {...column([], fromJson), ...(timeFields.includes(name) && {displayFormat: 'time'})}]),
+      names.map((name) => [name, {...column([], fromJson), ...(name === 'died_at' && {displayFormat: 'time'})}]),
     )
-    const inMs = where.map((text) =>
-      text.replace(/(?<=^timestamp\s*[!<>=]+\s*)\d+$/, (time) => `${toMs(Number(time))}`),
-    )
-    this.conditions = inMs.map((text) => parseCondition(text, columns, Date.now()))
+    this.conditions = where.map((text) => parseCondition(text, columns, Date.now()))
+    this.typos = new KeyTypos(names)
     this.#isSummary = summary
   }
 
@@ -89,10 +81,16 @@ export class MessageQuery {
       this.#state ??= await loadVhost(client, vhost, {queues: 'all', exchanges: 'all'})
   }
 
-  /** A dead letter has two routing keys: its own, and the original one that a summary shows. `!=` excludes both. */
+  /** A dead letter has two routing keys: its own, and the original one that a summary shows. `!=` excludes both, and any element of a list. */
   includes(message: ShownMessage): boolean {
+    this.typos.observe(() => getProperties(message).headers)
     return this.conditions.every(({column, operator, findViolation}) => {
-      const values = [this.#read(column, message), ...(column === 'routing_key' ? [message.routing_key] : [])]
+      const read = this.#read(column, message)
+      const values = [
+        read,
+        ...(Array.isArray(read) ? read : []),
+        ...(column === 'routing_key' ? [message.routing_key] : []),
+      ]
       const holds = (value: Json | undefined) => findViolation(fromJson(value)) === undefined
       return operator === '!=' ? values.every(holds) : values.some(holds)
     })
@@ -103,7 +101,7 @@ export class MessageQuery {
     const {diedAtMs, ...traits} = this.#getTraits(message)
     const read = (name: string) => {
       const value = this.#read(name, message) ?? null
-      return timeFields.includes(name) && value !== null ? toIsoTime(Number(value)) : value
+      return name === 'died_at' && value !== null ? toIsoTime(Number(value)) : value
     }
     const group = this.by.length > 0 ? Object.fromEntries(this.by.map((name) => [name, read(name)])) : traits
     return {group, diedAtMs}

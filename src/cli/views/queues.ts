@@ -47,7 +47,7 @@ const columns = {
   messages_ready: countColumn('messages_ready'),
   messages_unacknowledged: countColumn('messages_unacknowledged'),
   ...fields<Queue>()('exclusive_consumer_tag', 'messages_ram'),
-  ...displayAs('exact', fields<Queue>()('head_message_timestamp')),
+  ...displayAs('exact', fields<Queue>(fromJson, 'type')('head_message_timestamp')),
   ...displayAs('size', fields<Queue>()('memory', 'message_bytes_ram')),
   ...fields<Queue>(fromAtoms)('type', 'state', 'online'),
   ...extension(fields<Queue>(fromAtoms)('node')),

@@ -1,3 +1,4 @@
+import {toEpochMs} from '../../lib/dates.js'
 import type {JsonObject} from '../../lib/json.js'
 import {type Count, countOf, sumOf} from '../../model/queue_counts.js'
 import {lengthLimits, type Retention} from '../../model/retention.js'
@@ -36,9 +37,7 @@ const minTimestampMs = Date.UTC(2007, 0)
  */
 export function findOldestAgeMs(queue: QueueDetails): number | undefined {
   if (countOf(queue) === 0 || queue.arguments['x-max-priority']) return undefined
-  const timestamp = Number(queue.first_timestamp ?? queue.head_message_timestamp)
-  // The property is in seconds, but many publishers set milliseconds.
-  const timestampMs = timestamp < minTimestampMs ? timestamp * 1000 : timestamp
+  const timestampMs = toEpochMs(Number(queue.first_timestamp ?? queue.head_message_timestamp))
   return timestampMs >= minTimestampMs && timestampMs <= Date.now() ? Date.now() - timestampMs : undefined
 }
 

@@ -51,6 +51,8 @@ describe('get_messages --where', () => {
     [['headers.NServiceBus.Id=a'], 'plain'],
     [['headers.trace/span id = 7'], 'plain'],
     [['headers.context.tenant=eu'], 'plain'],
+    [['headers.x-death.reason=rejected', 'headers.x-death.count>0'], 'old new'],
+    [['headers.x-death.routing-keys!=paid'], 'new'],
     [['origin=jobs', 'reason=rejected'], 'old new'],
     [['died_at>2h'], 'old'],
     [['died_at<2h'], 'new'],
@@ -86,6 +88,13 @@ describe('get_messages --where', () => {
     expect(outcome.stderr).toMatch(
       /Searched 2,500 of 2,501 .*--remove --count all --output-file.*publish_message --from/s,
     )
+  })
+
+  it('names a misspelt header, but not one that is merely absent', async () => {
+    expect((await search('headers.trie=9')).stderr).toContain(
+      'no message has headers.trie, but some have headers.tries',
+    )
+    expect((await search('headers.tenant=eu')).stderr).not.toContain('Note')
   })
 
   it('searches whole payloads, and truncates only what it shows', async () => {
@@ -176,6 +185,15 @@ describe('publish_message --where', () => {
     const file = toFile(...Array.from({length: 20}, () => ({timestamp: now() - 50})))
     const {stdout} = await run('publish_message', '--from', file, '--where=timestamp<1m', '--rate=1')
     expect(stdout).toBe('20 messages published, 0 lines skipped\n')
+  })
+
+  it('publishes nothing for a misspelt header, and everything for one that no message has', async () => {
+    const file = toFile({headers: {tenant: 'test'}}, {})
+    const drop = (name: string) =>
+      run('publish_message', '--from', file, `--where=headers.${name}=test`, '--skip-matches')
+    expect(await drop('tennant')).toMatchObject({exitCode: 65, stderr: expect.stringContaining('have headers.tenant')})
+    expect(broker.getPayloads('jobs')).toEqual([])
+    expect((await drop('region')).stdout).toBe('2 messages published, 0 lines skipped\n')
   })
 
   it('drops a message that could not be published', async () => {

@@ -101,6 +101,18 @@ it('takes the size of a stream to be missing, and says so when it sorts', async 
   expect((await list('--sort', 'message_bytes', '--match', '^s')).stderr).toBe('')
 })
 
+it('says that a quorum queue has no timestamp to sort by', async () => {
+  mockQueues(small, large)
+  expect((await list('--sort', 'head_message_timestamp')).stderr).toMatch(/^Note: quorum queues and streams report no/)
+  expect((await list('head_message_timestamp')).stderr).toBe('')
+})
+
+it('names a misspelt key, but not one that is merely absent', async () => {
+  mockQueues({...small, arguments: {'x-max-length': 5}})
+  expect((await list('--where', 'arguments.x-max-lenght>0')).stderr).toContain('some have arguments.x-max-length')
+  expect((await list('--where', 'arguments.x-expires>0')).stderr).toBe('')
+})
+
 it('does not delete a queue whose value is unknown', async () => {
   mockQueues(small, down)
   expect(await run('delete_queue', '-q', '-p', 'orders', '--where', 'message_bytes~^$', '--yes')).toEqual({

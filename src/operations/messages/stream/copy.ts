@@ -6,6 +6,7 @@ import * as queues from '../../../client/api/queues/index.js'
 import * as shovels from '../../../client/api/shovels.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {clock} from '../../../lib/clock.js'
 import {ignoreError, ToolError} from '../../../lib/errors.js'
 import {type JsonObject, omitFields, omitUndefined} from '../../../lib/json.js'
 import {awaitAll, mapConcurrently} from '../../../lib/parallel.js'
@@ -14,8 +15,8 @@ import type {ResourceRef} from '../../state/counts.js'
 import {generateTemporaryName, streamCopyPrefix} from '../../temporary.js'
 import {removeShovel} from '../move/shovel.js'
 
-/** An offset, the first message, the last chunk, the next message, or the first message since a time in milliseconds. */
-export type Position = number | 'first' | 'last' | 'next' | {since: number}
+/** An offset, the first message, the last chunk, or the first message since a time in milliseconds. */
+export type Position = number | 'first' | 'last' | {since: number}
 
 const expiredSuffix = '-expired'
 
@@ -54,8 +55,9 @@ export class StreamCopy {
       ),
     )
     await awaitAll(names.map((name) => this.#bindExchange(name)))
+    const offset = typeof position === 'object' ? await toAge(position.since) : position
     this.#isStarted = true
-    await shovels.start(client, vhost, this.name, this.#toDefinition(position, count))
+    await shovels.start(client, vhost, this.name, this.#toDefinition(offset, count))
   }
 
   /** The shovel of a killed command reaches its count only if its exchange outlives the queue. */
@@ -67,12 +69,12 @@ export class StreamCopy {
     await bindings.create(this.#client, {...binding, destination_type: 'queue'})
   }
 
-  #toDefinition(position: Position, count: number): shovels.ShovelDefinition {
+  #toDefinition(offset: number | string, count: number): shovels.ShovelDefinition {
     const uri = shovels.toLocalUri(this.#stream.vhost)
     return {
       'src-uri': uri,
       'src-queue': this.#stream.name,
-      'src-consumer-args': {'x-stream-offset': typeof position === 'object' ? this.#toAge(position.since) : position},
+      'src-consumer-args': {'x-stream-offset': offset},
       'src-prefetch-count': Math.min(count, 1000),
       'src-delete-after': count,
       'dest-uri': uri,
@@ -80,11 +82,6 @@ export class StreamCopy {
       'ack-mode': 'on-confirm',
       'reconnect-delay': 0,
     }
-  }
-
-  /** JSON has no AMQP timestamp, so a time becomes whole seconds before the shovel starts, with a margin for that start. */
-  #toAge(since: number): string {
-    return `${Math.max(1, Math.ceil((Date.now() - since + 500) / 1000))}s`
   }
 
   /** Removes and returns the copies that have arrived, in no certain order. */
@@ -117,6 +114,14 @@ export class StreamCopy {
       await shovels.start(client, vhost, this.name, this.#toDefinition('next', 1)).catch(ignoreError(ToolError))
     await removeCopy(client, {vhost, name: this.name})
   }
+}
+
+/** JSON has no AMQP timestamp, so this waits until a time is whole seconds ago, less a margin for the start of the shovel. */
+async function toAge(since: number): Promise<string> {
+  const ageMs = Date.now() - since + 500
+  const seconds = Math.ceil(ageMs / 1000)
+  await clock.sleep(seconds * 1000 - ageMs)
+  return `${seconds}s`
 }
 
 const listDeathHeaders = (headers: JsonObject): string[] =>

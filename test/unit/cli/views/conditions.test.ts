@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 import {parseSelection} from '../../../../src/cli/views/conditions.js'
 import {displayAs, paths} from '../../../../src/output/columns.js'
 
-const columns = {...displayAs('time', paths('at')), ...paths('size', 'version')}
+const columns = {...displayAs('time', paths('at')), ...paths('size', 'version', 'head_message_timestamp')}
 const selects = (condition: string, item: object) => parseSelection({where: [condition]}, columns, 'at').includes(item)
 const minutesAgo = (minutes: number) => ({at: Date.now() - minutes * 60_000})
 
@@ -20,6 +20,20 @@ describe('a condition on a time', () => {
     expect(selects(condition, minutesAgo(minutes))).toBe(expected)
   })
 
+  it('reads a timestamp in seconds or milliseconds', () => {
+    const {at} = minutesAgo(90)
+    for (const time of [at, Math.floor(at / 1000)]) {
+      const holds = (operation: string) => selects(`head_message_timestamp${operation}`, {head_message_timestamp: time})
+      expect(['>1h', '>2h', `=${time}`, `!=${time}`, `<${at + 1000}`].map(holds)).toEqual([
+        true,
+        false,
+        true,
+        false,
+        true,
+      ])
+    }
+  })
+
   it('selects no missing time', () => {
     expect([selects('at>2h', {}), selects('at<2h', {})]).toEqual([false, false])
   })
@@ -28,6 +42,9 @@ describe('a condition on a time', () => {
     ['at=2h', 'at=2h names a single instant: compare with < or >'],
     ['at!=2026-12-24', 'names a single instant'],
     ['at>5M', "'5M' is not a date, or an age such as 90s, 15m, 2h or 7d"],
+    ['at>2', "'2' is not a date, or an age"],
+    ['at<2027-02-30', 'is not a date'],
+    ['size=>100', 'has no such operator: write >='],
     ['size>2h', "'2h' is not a number, size or date"],
   ])('refuses %s', (condition, message) => {
     expect(() => selects(condition, {})).toThrow(message)
