@@ -49,6 +49,10 @@ describe('list_vhosts', () => {
 
   it('does not pass off the tracing of the serving node as that of another', async () => {
     mockOverview()
+    management()
+      .get('/api/nodes')
+      .query(true)
+      .reply(200, [{name: 'other@localhost', running: true}])
     const outcome = await run('list_vhosts', '-n', 'other@localhost', 'name', 'tracing')
     expect(outcome).toMatchObject({exitCode: 69, stderr: expect.stringContaining('use the URL of other@localhost')})
   })
