@@ -136,9 +136,10 @@ function judgeBacklog(
     const route = `${expiry || 'expired messages go'} to ${JSON.stringify(successor.name)}`
     return {severity: 'warning', note: `${route}, so it may be a delay queue`}
   }
+  // `get_messages --remove` polls too.
+  if (getsDeadLetters) return {severity: 'warning', note: 'it is a dead-letter queue'}
   if (hasBeenDrainedByPolling(queue))
     return {severity: 'warning', note: 'a worker has polled it with basic.get, but not recently'}
-  if (getsDeadLetters) return {severity: 'warning', note: 'it is a dead-letter queue'}
   const hint = cluster.snapshot.isPartial && 'run doctor to check whether it is a dead-letter queue'
   const stuck =
     hasLostItsConsumers(queue) &&

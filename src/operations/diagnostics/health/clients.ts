@@ -160,7 +160,13 @@ function findStuckConsumer(cluster: ClusterView, group: ConsumerGroup): RuleFind
     }
     const hasBacklog = holdsBacklog || queues.some((queue) => cluster.findQueue(queue)?.messages_ready)
     if (hasOmittedAck && hasBacklog && connection !== undefined)
-      return {...finding, command: ['close_connection', connection, 'stuck consumer']}
+      return {
+        ...finding,
+        command:
+          connectionNames.length > 1
+            ? ['list_consumers', '-p', vhost]
+            : ['close_connection', connection, 'stuck consumer'],
+      }
     const pattern = isCelery ? 'Celery tasks with a countdown or an ETA' : 'long jobs'
     return {
       ...finding,

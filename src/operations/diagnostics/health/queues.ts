@@ -67,19 +67,30 @@ export const unresponsiveQueueRule = healthRule('unresponsive-queue', 'stuck', (
   ]
 })
 
-/** Reports quorum queues that would lose quorum if one more replica stopped, unless a single one is deliberate. */
+/** Reports quorum queues and streams that would lose quorum if one more replica stopped, unless a single one is deliberate. */
 export const noSpareMemberRule = healthRule('no-spare-member', 'replication', ({queues, snapshot: {nodes}}) => {
   // `online` includes the members on drained nodes.
   const stopped = nodes.filter((node) => node.running === false || node.being_drained).map(({name}) => name)
   const atRisk = queues.filter(isAvailable).filter(({type, members, online, arguments: args}) => {
-    if (type !== 'quorum' || !members || !online) return false
+    if (!members || !online) return false
+    // `singleReplicaRule` covers a stream whose replicas are all online.
+    if (type !== 'quorum' && (type !== 'stream' || online.length === members.length)) return false
     if (members.length === 1 && (nodes.length < 2 || Number(args['x-quorum-initial-group-size']) === 1)) return false
     const usable = online.filter((node) => !stopped.includes(node))
     return countSpareMembers(members, usable) <= 0
   })
   return findingsByVhost('queue', atRisk, (group) => ({
     message: `${selectPlural(group, 'has', 'have')} no member to spare, and will lose quorum if one stops: start the offline members, or add members`,
-    command: ['list_queues', '-p', group[0].vhost, '--where', 'type=quorum', 'name', 'members', 'online'],
+    command: [
+      'list_queues',
+      '-p',
+      group[0].vhost,
+      '--where',
+      group.every(({type}) => type === 'quorum') ? 'type=quorum' : 'type!=classic',
+      'name',
+      'members',
+      'online',
+    ],
   }))
 })
 

@@ -127,6 +127,14 @@ describe('the rules of doctor', () => {
     expect(findings.filter(({rule}) => rule === 'no-spare-member')).toMatchObject(warns ? [{severity: 'warning'}] : [])
   })
 
+  it.each([
+    [['a', 'b'], 1],
+    [['a', 'b', 'c'], 0],
+  ])('find a stream whose online replicas are %j without one to spare', (online, count) => {
+    const findings = find({queues: [queue('log', {type: 'stream', members: ['a', 'b', 'c'], online})]})
+    expect(findings.filter(({rule}) => rule === 'no-spare-member')).toHaveLength(count)
+  })
+
   it('warn once about the queues whose dead-letter target is down', () => {
     const sources = ['a', 'b'].map((name) => queue(name, {arguments: deadLetterTo('dead')}))
     expect(find({queues: [...sources, queue('dead')]})).toEqual([])
