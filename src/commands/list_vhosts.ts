@@ -19,7 +19,10 @@ export default class ListVhosts extends ListCommand<typeof ListVhosts, Vhost> {
   protected readonly listing = {subject: 'vhosts'}
 
   protected override async items(requiredFields: string[]) {
-    if (requiredFields.includes('tracing') && !this.isReportPart) await this.node.assertServing('tracing')
+    if (requiredFields.includes('tracing') && !this.isReportPart) {
+      await this.node.assertServing('tracing')
+      await this.node.noteOwnSetting('tracing')
+    }
     return vhosts.list(this.client, requiredFields)
   }
 

@@ -23,6 +23,7 @@ export default class TraceOff extends ApiCommand<typeof TraceOff> {
   protected override async work() {
     await this.node.assertServing('tracing', 'switches')
     await vhosts.update(this.client, this.flags.vhost, {tracing: false})
+    await this.node.noteOwnSetting('tracing')
     await this.printer.printValue(await this.node.wrapResult(`Trace disabled for vhost ${this.flags.vhost}`))
   }
 }

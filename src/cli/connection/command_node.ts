@@ -1,6 +1,7 @@
 import * as overview from '../../client/api/overview.js'
+import {countNodes} from '../../client/api/versions.js'
 import {type Term, termMap} from '../../lib/erlang/term.js'
-import {MissingFromApi, ToolError} from '../../lib/errors.js'
+import {ignoreError, MissingFromApi, ToolError} from '../../lib/errors.js'
 import type {ConnectedCommand} from './connected_command.js'
 
 /** The node that a command acts on: that of -n, or else the serving node. */
@@ -38,6 +39,16 @@ export class CommandNode {
     throw new MissingFromApi(
       `the management API ${verb} ${subject} only for the serving node (${await this.#getServingName()})`,
       `use the URL of ${await this.getName()}`,
+    )
+  }
+
+  /** Tells the user of a cluster that a setting is only that of the serving node. */
+  async noteOwnSetting(setting: string): Promise<void> {
+    const {client, io} = this.#command
+    if (io.options.isCompatibilityMode || ((await countNodes(client).catch(ignoreError(ToolError))) ?? 1) === 1) return
+    io.warnOnce(
+      `Note: each node has its own ${setting}, and this is ${await this.#getServingName()}. For another, use its --url.`,
+      io,
     )
   }
 

@@ -40,6 +40,14 @@ it('doctor finds a stream with one replica, and its command adds one', async () 
   expect(await listFindings('single-replica')).toEqual([])
 })
 
+it('says that tracing is a setting of each node, except to the scripts of rabbitmqctl', async () => {
+  for (const argv of [['trace_off'], ['list_vhosts', 'name', 'tracing']]) {
+    expect((await runRmqctl(second, argv, asRmqctl)).stderr).toContain(`own tracing, and this is ${second.node}`)
+    expect((await runRmqctl(second, argv)).stderr).toBe('')
+  }
+  expect((await runRmqctl(second, ['list_vhosts'], asRmqctl)).stderr).toBe('')
+})
+
 it('doctor finds the tracing of a killed trace_tail once its queue has expired', async () => {
   const child = spawnRmqctl(first, ['trace_tail', '--enable'], asRmqctl)
   onTestFinished(() => void child.kill())
