@@ -17,6 +17,7 @@ import {ignoreNotFound} from '../client/broker_errors.js'
 import {collectionDelayMs, statisticsDelayMs} from '../client/data_sources.js'
 import {isAddressable} from '../client/http/path.js'
 import {clock} from '../lib/clock.js'
+import {UsageError} from '../lib/errors.js'
 import {toExactPattern} from '../model/byte_pattern.js'
 import {mqttQos0Type, totalFields} from '../model/queue_counts.js'
 import {type CheckResult, hasPassed} from '../output/check_result.js'
@@ -63,6 +64,11 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
       }),
       'all-vhosts': Flags.boolean({summary: 'Check the queues of all virtual hosts', exclusive: ['vhost']}),
     }),
+    where: repeatable({
+      helpValue: '<condition>',
+      summary: 'With --match: apply the limits only to the queues that meet this, such as consumers=0; can be repeated',
+      dependsOn: ['match'],
+    }),
     min: limitFlag('Minimum value of a column; can be repeated'),
     max: limitFlag('Maximum value of a column; can be repeated'),
     'warn-min': limitFlag('Like --min, but only warn'),
@@ -74,11 +80,17 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   #limits!: QueueLimits
   /** Selects the queues of --match or --all-vhosts; `undefined` for a single queue. */
   #selection: Selection | undefined
+  /** The conditions of --where. */
+  #filter!: Selection
 
   protected override validate() {
     const {min, max, 'warn-min': warnMin, 'warn-max': warnMax, 'all-vhosts': isAllVhosts} = this.flags
     const conditions = this.args.condition as string[] | undefined
     this.#limits = new QueueLimits(parseLimits(min, max, conditions), parseLimits(warnMin, warnMax))
+    this.#filter = parseLimits([], [], this.flags.where)
+    // Otherwise the queues that --where finds would pass.
+    if (this.flags.where && this.#limits.conditions.length === 0)
+      throw new UsageError('--where only selects queues: add what they must meet, such as --max messages=0')
     const match = this.flags.match ?? (isAllVhosts ? toExactPattern(this.args.queue) : undefined)
     this.#selection = match === undefined ? undefined : parseSelection({match}, queueColumns, 'name')
   }
@@ -124,7 +136,7 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
 
   async #checkMatching(selection: Selection): Promise<Outcome> {
     const {client} = this
-    const fields = [...new Set([...this.#limits.requiredFields, ...totalFields])]
+    const fields = [...new Set([...this.#limits.requiredFields, ...this.#filter.requiredFields, ...totalFields])]
     const list = async (vhost: string | undefined) => {
       const listed = await listQueueItems(client, vhost, fields, (all, options) =>
         queues.list(client, vhost, all, options),
@@ -138,10 +150,11 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
       vhost === undefined
         ? listInAllVhosts(client, {list, growsWithTopology: true, conditions: [], onOmitted})
         : [list(vhost)]
-    const checked = await withoutDrainedMembers(client, (await Array.fromAsync(batches)).flat())
+    const matching = await withoutDrainedMembers(client, (await Array.fromAsync(batches)).flat())
+    const checked = matching.filter((queue) => this.#filter.includes(queue) || this.#filter.findUnknown(queue))
     const result = checkQueues(this.#limits, checked)
     if (hasPassed(result)) await assertComplete(client, hidden, 'check', 'noPermission')
-    if (checked.length > 0) return {result, checked}
+    if (matching.length > 0) return {result, checked}
     const pattern = this.flags.match ?? this.args.queue
     return fail(`no queue in ${vhost === undefined ? 'any virtual host' : `vhost '${vhost}'`} matches '${pattern}'.`)
   }

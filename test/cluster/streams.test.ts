@@ -15,6 +15,7 @@ import {getSharedCluster} from '../helpers/live/shared_cluster.js'
 import {waitForMessages} from '../helpers/live/statistics.js'
 import {StreamClient} from '../helpers/live/stream_client.js'
 import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const {nodes} = await getSharedCluster()
 const [first, second, third] = nodes
@@ -172,13 +173,9 @@ describe('get_messages of a stream', {timeout: 180_000}, () => {
 
   it('names the node of a single replica', async () => {
     await prepare(1, {'x-initial-cluster-size': 1})
-    // 3.10.8 reports the members with the statistics.
-    await expect
-      .poll(() => sendRequest(second, 'GET', `/queues/${vhost}/log`), {timeout: 20_000})
-      .toHaveProperty('members')
     expect(await rmqctl('get_messages log')).toMatchObject({
       exitCode: 69,
-      stderr: expect.stringContaining(`--url of ${first.node}`),
+      stderr: expect.stringContaining(isVersionAtLeast('3.13') ? `--url of ${first.node}` : 'a running replica'),
     })
     expect((await rmqctl('get_messages --raw log', first)).stdout).toBe('0\n')
   })

@@ -209,6 +209,15 @@ describe('check_queue --match', () => {
     })
   })
 
+  it('applies the limits only to the queues of --where, and to those for which it is unknown', async () => {
+    const down = {name: 'e.dlq', vhost: 'orders', type: 'classic', state: 'down'}
+    mockListing([...listed, {...dlq('d.dlq', 500), messages_ready: 1}, down])
+    const {exitCode, stderr} = await checkAll('--where', 'messages_ready=0', '--max', 'messages=100')
+    expect([exitCode, stderr.match(/\w\.dlq/g)]).toEqual([69, ['b.dlq', 'e.dlq']])
+    expect((await checkAll('--where', 'type=quorum', '--max', 'messages=0')).exitCode).toBe(0)
+    expect((await checkAll('--where', 'messages>100')).exitCode).toBe(64)
+  })
+
   it('only warns of a --warn-max', async () => {
     mockListing(listed)
     const argv = ['--warn-max', 'messages=100']

@@ -17,6 +17,7 @@ import {InvalidName, ignoreError, ToolError} from '../../lib/errors.js'
 import {isObject, type Json, type JsonObject, omitFields, tryParse} from '../../lib/json.js'
 import {mapConcurrently} from '../../lib/parallel.js'
 import {pluralize} from '../../lib/text.js'
+import {readDeaths} from '../../model/deaths.js'
 import {inputLimits, NotText, openInput, readBytes, readPayloadLines, readTextLines} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
 import {repeatable, timeout, vhost} from '../parser/flags.js'
@@ -43,7 +44,8 @@ export const publishFlags = {
     dependsOn: ['from'],
     exclusive: ['exchange', 'routing-key'],
     helpValue: '<queue>',
-    summary: 'With --from: restore to this queue instead of the one that was backed up, and keep the routing keys',
+    summary:
+      'With --from: restore to this queue instead of the one that was backed up. Messages keep their routing keys, and its own dead letters get theirs back',
   }),
   where: repeatable({
     dependsOn: ['from'],
@@ -244,7 +246,7 @@ async function toInputMessage(
   const input = {
     line,
     exchange: exchange ?? (key === undefined ? (message.exchange ?? '') : ''),
-    routing_key: key ?? message.routing_key ?? '',
+    routing_key: key ?? findKeyInOrigin(headers, flags['to-queue']) ?? message.routing_key ?? '',
     payload: message.payload,
     payload_encoding: message.payload_encoding,
     properties: {...properties, ...overrides, ...((headers ?? overrides.headers) && {headers: mergedHeaders})},
@@ -254,6 +256,12 @@ async function toInputMessage(
   const invalidPart = await describeInvalid(client, input)
   if (invalidPart) throw createLineError(line, `has ${invalidPart}`)
   return input
+}
+
+/** Returns the routing key that a dead letter had in `queue`, if that is where it has last died. */
+function findKeyInOrigin(headers: JsonObject | undefined, queue: string | undefined): string | undefined {
+  const [death] = readDeaths(headers)
+  return death && death.queue === queue ? death['routing-keys'][0] : undefined
 }
 
 const createLineError = (line: number, reason: string) =>

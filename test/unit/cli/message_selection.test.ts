@@ -196,6 +196,17 @@ describe('publish_message --where', () => {
     expect((await drop('region')).stdout).toBe('2 messages published, 0 lines skipped\n')
   })
 
+  it('gives the dead letters of --to-queue their routing key back, and leaves other keys alone', async () => {
+    const keys: unknown[] = []
+    broker.on(/^POST \/exchanges/, (body) => {
+      keys.push(body.routing_key)
+      return [200, {routed: true}]
+    })
+    const file = toFile({headers: died('jobs', 'paid', 1)}, {headers: died('other', 'sent', 1)}, {})
+    expect((await run('publish_message', '--from', file, '--to-queue=jobs')).exitCode).toBe(0)
+    expect(keys).toEqual(['paid', 'jobs', 'jobs'])
+  })
+
   it('drops a message that could not be published', async () => {
     const file = toFile({type: 'bad', expiration: 'never'}, {})
     expect((await run('publish_message', '--from', file)).exitCode).toBe(65)
