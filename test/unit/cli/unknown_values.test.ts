@@ -18,7 +18,7 @@ const log = {...running, name: 'log', type: 'stream', members: ['rabbit@one']}
 const down = {vhost: 'orders', name: 'down', type: 'classic', state: 'down', node: 'rabbit@two'}
 const fresh = {vhost: 'orders', name: 'fresh', type: 'classic', state: 'running', messages: 0, auto_delete: true}
 
-function mockQueues(...queues: {name: string}[]) {
+function mockQueues(...queues: {name: string; arguments?: object}[]) {
   omittedQueues.push(...queues)
   management().persist().get('/api/vhosts/orders').query(true).optionally().reply(200, {name: 'orders'})
   management().persist().get('/api/queues/orders').query(true).reply(200, queues)
