@@ -12,13 +12,24 @@ export class MatchBudget {
     return this.#remainingMs <= 0
   }
 
-  /** Runs `task`, which matches `name`, and deducts its processor time. Returns that time in milliseconds. */
-  charge(name: string, task: () => void): number {
+  /**
+   * Runs `task`, which matches `name`, and deducts its processor time. Returns that time in milliseconds.
+   *
+   * The thread of a timeout is free of charge: on a busy machine, its start alone takes the millisecond of a name.
+   */
+  charge(name: string, task: () => void, {needsTimeout}: {needsTimeout: boolean}): number {
     if (!this.#names.has(name)) this.#remainingMs++
     this.#names.add(name)
-    const start = process.cpuUsage()
-    task()
-    const {user, system} = process.cpuUsage(start)
+    let start = process.threadCpuUsage()
+    let usage: NodeJS.CpuUsage | undefined
+    if (!needsTimeout) task()
+    else
+      runWithTimeout(() => {
+        start = process.threadCpuUsage()
+        task()
+        usage = process.threadCpuUsage(start)
+      })
+    const {user, system} = usage ?? process.threadCpuUsage(start)
     const usedMs = (user + system) / 1000
     this.#remainingMs -= usedMs
     return usedMs
@@ -63,7 +74,7 @@ export class PatternSet {
     }
     while (index < patterns.length && !this.#budget.isExhausted) {
       const start = index
-      const usedMs = this.#budget.charge(name, () => (this.#needsTimeout(name) ? runWithTimeout(resume) : resume()))
+      const usedMs = this.#budget.charge(name, resume, {needsTimeout: this.#needsTimeout(name)})
       // On a busy machine, the timeout can expire although the pattern has hardly run, so its attempts add up.
       stalledMs = index > start ? 0 : stalledMs + usedMs
       if (stalledMs < matchTimeoutMs / 5) continue

@@ -1,3 +1,4 @@
+import {Script} from 'node:vm'
 import {describe, expect, it, onTestFinished, vi} from 'vitest'
 import {matchBinding} from '../../../src/model/binding_match.js'
 import {
@@ -31,7 +32,7 @@ describe('a pattern', {timeout: 60_000}, () => {
   })
 
   it('leaves time for its neighbours if the process gets a tenth of a processor', () => {
-    const cpuUsage = vi.spyOn(process, 'cpuUsage').mockReturnValue({user: 10_000, system: 0})
+    const cpuUsage = vi.spyOn(process, 'threadCpuUsage').mockReturnValue({user: 10_000, system: 0})
     onTestFinished(() => cpuUsage.mockRestore())
     expect([0, 1, 2].map(compileBytePatterns(['^a', '^(a+)+$', '^b'])(name))).toEqual([true, undefined, false])
   })
@@ -42,7 +43,7 @@ describe('a pattern', {timeout: 60_000}, () => {
   })
 
   it('has one time limit for the ASCII and the Latin-1 match of a name', () => {
-    const cpuUsage = vi.spyOn(process, 'cpuUsage').mockReturnValue({user: 600_000, system: 0})
+    const cpuUsage = vi.spyOn(process, 'threadCpuUsage').mockReturnValue({user: 600_000, system: 0})
     onTestFinished(() => cpuUsage.mockRestore())
     const match = compileBytePatterns(['^b'])
     expect([match('büro')(0), match('bär')(0)]).toEqual([true, undefined])
@@ -52,6 +53,24 @@ describe('a pattern', {timeout: 60_000}, () => {
     const patterns = ['^(?!amq\\.).*', '^((?!dlq).)*$', '^\\w+(\\.\\w+)*$', times(500, (i) => `^t${i}\\..*`).join('|')]
     const match = compileBytePatterns(patterns)
     expect(times(10_000, (index) => [0, 1, 2, 3].every(match(`t7.orders.${index}`)))).not.toContain(false)
+  })
+
+  it('is evaluated if it is harmless, however long the thread of its timeout takes to start', () => {
+    let microseconds = 0
+    const {runInContext} = Script.prototype
+    const cpuUsage = vi
+      .spyOn(process, 'threadCpuUsage')
+      .mockImplementation((since) => ({user: microseconds - (since?.user ?? 0), system: 0}))
+    const run = vi.spyOn(Script.prototype, 'runInContext').mockImplementation(function (this: Script, ...args) {
+      microseconds += 15_000
+      return runInContext.apply(this, args)
+    })
+    onTestFinished(() => cpuUsage.mockRestore())
+    onTestFinished(() => run.mockRestore())
+
+    const match = compileBytePatterns(['^\\w+(\\.\\w+)*$'])
+    expect(times(100, (index) => match(`orders.${index}`)(0))).toEqual(times(100, () => true))
+    expect(microseconds).toBeGreaterThan(1_100_000)
   })
 
   it.each(['orders.eu.paid', 'orders.eu.ä'])('with repeated word boundaries is evaluated for %s', (queue) => {
