@@ -111,7 +111,7 @@ export function isConsumed(cluster: ClusterView, queue: QueueSnapshot): boolean 
   if (queue.consumers) return true
   const {message_stats: stats} = queue
   if (countPolls(queue) === 0) return false
-  const takesMessages = sumRecentIncreases(stats?.get_no_ack ? stats.deliver_get_details : stats?.ack_details) > 0
+  const takesMessages = sumRecentIncreases(stats?.get_no_ack_details) + sumRecentIncreases(stats?.ack_details) > 0
   const pollers = cluster.findPollingChannels(queue)
   if (pollers.length === 0) return takesMessages && !hasPollingStopped(queue)
   // Such a worker is busy with a message, or has nothing to do.

@@ -25,7 +25,7 @@ export type ChannelSnapshot = Channel & {
 
 export type QueueSnapshot = Queue & {
   messages_details?: MetricDetails
-  message_stats?: RateStats<'publish' | 'deliver_get' | 'ack' | 'redeliver' | 'get_empty'> &
+  message_stats?: RateStats<'publish' | 'deliver_get' | 'ack' | 'redeliver' | 'get_no_ack' | 'get_empty'> &
     PollCounters &
     Partial<Record<'deliver' | 'deliver_no_ack' | 'ack' | 'publish', number>>
   /** Ten minutes of delivery and acknowledgement samples. Fetched only for queues whose consumers seem stalled. */
@@ -125,7 +125,7 @@ const queueHistoryQuery = {
     ...['deliver', 'deliver_no_ack', 'ack', 'publish', 'publish_details.avg_rate'].map(
       (name) => `message_stats.${name}`,
     ),
-    ...['publish', 'deliver_get', 'ack', 'redeliver', 'get_empty'].map(
+    ...['publish', 'deliver_get', 'ack', 'redeliver', 'get_no_ack', 'get_empty'].map(
       (name) => `message_stats.${name}_details.samples`,
     ),
     ...pollFields,

@@ -537,6 +537,24 @@ describe('the severity of a finding', () => {
   })
 
   it.each([
+    ['has only been looked at since', flat, 'warning'],
+    ['is still being emptied', rising, 'none'],
+  ])('for a queue that has lost messages to basic.get without acknowledgements, and %s', (_, taken, severity) => {
+    const stats = {get: 60, get_no_ack: 5, get_no_ack_details: taken, deliver_get_details: rising}
+    expect(judge('no-consumer', {...waiting, message_stats: stats}, {})).toBe(severity)
+  })
+
+  it.each([
+    [deadLetterTo('a'), 'it is a dead-letter queue'],
+    [{}, 'a worker has polled it with basic.get, but not recently'],
+  ])('for a polled queue whose neighbour has the arguments %j says that %s', (args, note) => {
+    const polled = queue('a', {...waiting, message_stats: {get_no_ack: 5, get_no_ack_details: flat}})
+    expect(describeFindings({queues: [polled, {...work, arguments: args}]})).toEqual([
+      `queue "a" has 5 messages and no consumer; ${note}`,
+    ])
+  })
+
+  it.each([
     ['a shorter delay', 5000, 'work', 'none'],
     ['a longer delay', 2 * day, 'work', 'warning'],
     ['its own retry queue', 5000, 'a', 'warning'],
@@ -690,6 +708,27 @@ describe('a queue whose consumer shares a channel with a healthy one', () => {
     ],
   ])('is reported if the consumer %s', (_, scenario, expected) => {
     expect(findRules(scenario)).toEqual(expected.split(','))
+  })
+
+  it.each([
+    [
+      ['c', 'c'],
+      ['close_connection', 'c', 'stuck consumer'],
+    ],
+    [
+      ['c', 'other'],
+      ['list_consumers', '-p', '/'],
+    ],
+  ])('with stuck consumers on the connections %j gets the command %j', (names, command) => {
+    const counts = {consumers: 2, messages: 1200, messages_ready: 1180, messages_unacknowledged: 20}
+    const consumers = names.map((name, index) => ({
+      queue: {vhost: '/', name: 'jobs'},
+      prefetch_count: 10,
+      channel_details: {name: `ch${index}`, connection_name: name},
+    })) as Snapshot['consumers']
+    const queues = [queue('jobs', {...counts, message_stats: counters(constant(0), constant(20))})]
+    const channels = ['ch0', 'ch1'].map((name) => ({name, vhost: '/'}) as ChannelSnapshot)
+    expect(find({queues, consumers, channels}).filter(({rule}) => rule === 'stuck-consumer')).toMatchObject([{command}])
   })
 
   it.each([4.9, 5, 10])(
