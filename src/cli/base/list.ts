@@ -246,6 +246,7 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     const typos = new KeyTypos(query.testedColumns.filter((name) => !query.columns[name]))
     for await (const batch of this.#fetchBatches(fields)) {
       for (const item of batch) typos.observe((name) => query.columns[name]?.readTable?.(item as never))
+      this.#note(query.selection?.findTypeMismatch(batch))
       for (const row of query.listUndecided(batch)) this.#unknownRows.omitted.push(row)
       for (const item of query.sortByKey(query.filter(batch))) {
         if (canPrintEarly && unprinted.length === maxHeldItems) {
@@ -256,9 +257,12 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
         unprinted.push(item)
       }
     }
-    const typo = typos.describe('row')
-    if (typo) this.io.warnOnce(`Note: ${typo}.`, this.io)
+    this.#note(typos.describe('row'))
     return {unprinted, isContinued}
+  }
+
+  #note(clause: string | undefined): void {
+    if (clause) this.io.warnOnce(`Note: ${clause}.`, this.io)
   }
 
   async #printEmptyList(names: string[], fields: string[]): Promise<void> {

@@ -120,7 +120,7 @@ export class BulkRemoval<R> {
   }
 
   async #takeSnapshot(columnNames: readonly string[], items?: readonly R[]): Promise<SelectionSnapshot<R>> {
-    const {client, columns, selection, targets, vhost} = this.#options
+    const {client, columns, io, selection, targets, vhost} = this.#options
     const fields = [this.#nameColumn, ...columnNames].flatMap((name) => columns[name]?.requiredFields ?? [])
     const takenAt = clock.now()
     const requiredFields = [...new Set([...fields, ...selection.requiredFields])]
@@ -135,6 +135,8 @@ export class BulkRemoval<R> {
     const matching = all.filter((item) => selection.includes(item))
     const isProtected = (item: R) => isReserved(this.#nameOf(item)) || targets.isProtected?.(item) === true
     const selected = matching.filter((item) => !isProtected(item))
+    const mismatch = selection.findTypeMismatch(all)
+    if (mismatch) io.warnOnce(`Note: ${mismatch}.`, io)
     this.#warnOfUnknown(all.filter((item) => !isProtected(item)))
     return {
       takenAt,

@@ -29,6 +29,8 @@ export interface Condition {
   allNames?: Column<never>
   /** Returns a clause that explains why the value violates the condition, or `undefined` if it satisfies it. */
   findViolation(value: Term): string | undefined
+  /** Returns a clause if the condition can never hold for a value of this type, as with `durable=yes`. */
+  findTypeMismatch?(value: Term): string | undefined
 }
 
 /** Matches a column, an operator and a value. It also captures any whitespace before and after the operator. */
@@ -78,6 +80,10 @@ export function parseCondition(text: string, columns: Columns<never>, now?: numb
     findViolation(value) {
       if (value === null) return describeUnknownValue(column)
       return findViolation({column, operator, operand, number, value, text: formatCell(value)})
+    },
+    findTypeMismatch(value) {
+      const type = isRange ? undefined : findOtherType({operand, number, value})
+      return type && `${column} is ${type}, so ${text} selects nothing`
     },
   }
 }
@@ -163,10 +169,13 @@ function findEqualityViolation({column, operator, operand, number, value, text}:
   if (operator === '=') return isEqual ? undefined : `${column} is ${text}, not ${operand}`
   if (isEqual) return `${column} is ${text}`
   // With `!=`, a misspelt value would match everything.
-  const isTypeMismatch = isNumber(value)
-    ? number === undefined
-    : typeof value === 'boolean' && !/^(true|false)$/.test(operand)
-  return isTypeMismatch ? `${column} is ${text}, which cannot be compared with ${operand}` : undefined
+  return findOtherType({operand, number, value}) && `${column} is ${text}, which cannot be compared with ${operand}`
+}
+
+/** Describes the type of a value, if the operand is not of that type. */
+function findOtherType({operand, number, value}: Pick<CellTest, 'operand' | 'number' | 'value'>): string | undefined {
+  if (isNumber(value)) return number === undefined ? 'a number' : undefined
+  return typeof value === 'boolean' && !/^(true|false)$/.test(operand) ? 'true or false' : undefined
 }
 
 function findRangeViolation({column, operator, operand, number = 0, value, text}: CellTest): string | undefined {
@@ -236,6 +245,17 @@ export class Selection {
       return reason === undefined ? [] : [{column, reason}]
     })
     return unknown.length > 0 && unknown.length === this.listViolations(item).length ? unknown[0] : undefined
+  }
+
+  /** Describes a condition whose operand has another type than all values of its column, as a clause. */
+  findTypeMismatch(items: readonly unknown[]): string | undefined {
+    for (const {column, findTypeMismatch} of this.conditions) {
+      if (!findTypeMismatch) continue
+      const definition = findColumn(this.#columns, column)
+      const values = items.map((item) => readCell(definition, item)).filter((value) => value !== null)
+      if (values.length > 0 && values.every(findTypeMismatch)) return findTypeMismatch(values[0] as Term)
+    }
+    return undefined
   }
 
   includes(item: unknown): boolean {

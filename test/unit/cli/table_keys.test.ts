@@ -39,6 +39,36 @@ describe('the key of a table', () => {
   )
 })
 
+describe('a condition whose value has another type than its column', () => {
+  const list = (condition: string) => {
+    management().get('/api/vhosts/orders').query(true).optionally().reply(200, {name: 'orders'})
+    mockList('queues/orders', [
+      {name: 'a', durable: true, messages: 1, arguments: {'x-max-length': 900}},
+      {name: 'b', durable: false, messages: 0, arguments: {'x-max-length': 'few'}},
+    ])
+    return run('list_queues', '-s', '-p', 'orders', 'name', '--where', condition)
+  }
+
+  it.each([
+    ['messages=abc', 'messages is a number'],
+    ['messages!=abc', 'messages is a number'],
+    ['durable=yes', 'durable is true or false'],
+  ])('such as %s gets a note', async (condition, type) => {
+    const stderr = `Note: ${type}, so ${condition} selects nothing.\n`
+    expect(await list(condition)).toEqual({exitCode: 0, stdout: '', stderr})
+  })
+
+  it.each([
+    ['messages=2', ''],
+    ['name=7', ''],
+    ['durable=true', 'a\n'],
+    ['arguments.x-max-length=few', 'b\n'],
+    ['arguments.x-expires=few', ''],
+  ])('is not assumed for %s', async (condition, stdout) => {
+    expect(await list(condition)).toEqual({exitCode: 0, stdout, stderr: ''})
+  })
+})
+
 describe('a list of queues with a key', () => {
   const list = (...argv: string[]) => {
     mockList('queues/orders', [

@@ -53,6 +53,12 @@ describe.each<[string, string[], (value: string) => unknown]>([
 })
 
 describe('a selection of queues', () => {
+  it('says once that a value has the wrong type for its column', async () => {
+    const {stderr} = await remove('delete_queue', '--where', 'durable=yes')
+    expect(stderr.match(/^Note: .*/gm)).toEqual(['Note: durable is true or false, so durable=yes selects nothing.'])
+    expect(broker.writes).toEqual([])
+  })
+
   it('excludes exclusive queues', async () => {
     broker.addQueue('tmp.reply').overrides = {exclusive: true}
     await remove('delete_queue')
