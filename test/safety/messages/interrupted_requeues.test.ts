@@ -1,3 +1,4 @@
+import {globSync, readFileSync} from 'node:fs'
 import {expect, it, onTestFinished} from 'vitest'
 import {mapConcurrently} from '../../../src/lib/parallel.js'
 import {runUntil} from '../../helpers/live/interruptions.js'
@@ -46,6 +47,13 @@ async function finish(vhost: string): Promise<number> {
   return stderr.split('\n').filter(isWrite).length
 }
 
+/** A shovel that crashes and restarts sends its messages again, and only the log of the broker shows that. */
+const listShovelFailures = () =>
+  globSync(`${broker.directory}/*/log/*.log`)
+    .flatMap((file) => readFileSync(file, 'utf8').split('\n'))
+    .filter((line) => /internal error in channel|\[error\] \S+ Shovel /.test(line))
+    .slice(-5)
+
 it.each(['classic', 'quorum'])(
   'a requeue from a %s queue that is killed at any write is finished by the next run, once and in order',
   {timeout: 1_200_000},
@@ -58,8 +66,11 @@ it.each(['classic', 'quorum'])(
       await prepare(vhost, type)
       let remaining = Number(step)
       const trigger = {test: (request: string) => isWrite(request) && remaining-- === 0}
-      await runUntil(broker, toArgs(vhost), trigger, (kill) => kill())
-      await finish(vhost)
+      const {output} = await runUntil(broker, toArgs(vhost), trigger, (kill) => kill())
+      await finish(vhost).catch((error) => {
+        error.message += `\nShovel failures: ${listShovelFailures().join('\n') || 'none'}\nThe killed run: ${output}`
+        throw error
+      })
     })
   },
 )
