@@ -243,10 +243,11 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
     const drainMs = this.flags.timeout === undefined ? Number.POSITIVE_INFINITY : maxDrainMs
     const unprinted: R[] = []
     let isContinued = false
+    let mismatch: string | undefined
     const typos = new KeyTypos(query.testedColumns.filter((name) => !query.columns[name]))
     for await (const batch of this.#fetchBatches(fields)) {
       for (const item of batch) typos.observe((name) => query.columns[name]?.readTable?.(item as never))
-      this.#note(query.selection?.findTypeMismatch(batch))
+      mismatch ??= query.selection?.findTypeMismatch(batch)
       for (const row of query.listUndecided(batch)) this.#unknownRows.omitted.push(row)
       for (const item of query.sortByKey(query.filter(batch))) {
         if (canPrintEarly && unprinted.length === maxHeldItems) {
@@ -257,11 +258,11 @@ export abstract class ListCommand<T extends typeof Command, R extends object> ex
         unprinted.push(item)
       }
     }
-    this.#note(typos.describe('row'))
+    this.#note(typos.describe('row') ?? (unprinted.length === 0 && mismatch))
     return {unprinted, isContinued}
   }
 
-  #note(clause: string | undefined): void {
+  #note(clause: string | false | undefined): void {
     if (clause) this.io.warnOnce(`Note: ${clause}.`, this.io)
   }
 

@@ -67,6 +67,22 @@ describe('a condition whose value has another type than its column', () => {
   ])('is not assumed for %s', async (condition, stdout) => {
     expect(await list(condition)).toEqual({exitCode: 0, stdout, stderr: ''})
   })
+
+  it('is not assumed if another virtual host of a large cluster has a match', async () => {
+    mockList('vhosts', [{name: 'one'}, {name: 'two'}])
+    management()
+      .get('/api/whoami')
+      .reply(200, {name: 'guest', tags: ['administrator']})
+    management()
+      .persist()
+      .get('/api/overview')
+      .query(true)
+      .reply(200, {object_totals: {queues: 1e6}})
+    mockList('queues/one', [{name: 'a', arguments: {'x-max-length': 900}}])
+    mockList('queues/two', [{name: 'b', arguments: {'x-max-length': 'few'}}])
+    const argv = ['list_queues', '-s', '--all-vhosts', 'name', '--where', 'arguments.x-max-length=few']
+    expect(await run(...argv)).toEqual({exitCode: 0, stdout: 'b\n', stderr: ''})
+  })
 })
 
 describe('a list of queues with a key', () => {
