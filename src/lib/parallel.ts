@@ -53,6 +53,16 @@ export async function awaitAll<T extends readonly Promise<unknown>[] | []>(write
   return Promise.all(writes)
 }
 
+/**
+ * Waits for concurrent reads, and fails as if they had been sent one after the other.
+ *
+ * @throws the error of the first read in the list that has failed, after all have settled
+ */
+export async function awaitInOrder<T extends readonly unknown[] | []>(reads: T) {
+  for (const result of await Promise.allSettled(reads)) if (result.status === 'rejected') throw result.reason
+  return Promise.all(reads)
+}
+
 /** Marks a promise as handled, so that it can be awaited later. Its error is ignored if it never is. */
 export function prefetch<T>(request: Promise<T>): Promise<T> {
   request.catch(() => {})

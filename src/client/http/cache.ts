@@ -1,11 +1,13 @@
 import type {HttpClient} from './client.js'
 
-/** Caches the result of `load` for each client, whatever its guards are. A failure is not cached. */
+/** The results of `cachePerClient`, by the function that has loaded them. */
+export type Facts = Map<object, Promise<unknown>>
+
+/** Caches the result of `load` for the clients that share `HttpClient.facts`. A failure is not cached. */
 export function cachePerClient<T>(load: (client: HttpClient) => Promise<T>): (client: HttpClient) => Promise<T> {
-  const cache = new WeakMap<HttpClient, Promise<T>>()
   return (client) => {
-    const result = cache.getOrInsertComputed(client.unguarded, () => load(client))
-    result.catch(() => cache.delete(client.unguarded))
+    const result = client.facts.getOrInsertComputed(load, () => load(client)) as Promise<T>
+    result.catch(() => client.facts.delete(load))
     return result
   }
 }

@@ -3,6 +3,7 @@ import {parse, stringify} from '../../lib/json.js'
 import {omitLoginArgs} from '../../lib/login_args.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import type {Credentials} from './auth.js'
+import {cachePerClient, type Facts} from './cache.js'
 import type {ChangeTracker} from './changes.js'
 import type {RetryDelays} from './delays.js'
 import type {HttpRequest} from './endpoint.js'
@@ -69,6 +70,11 @@ interface ClientOverrides extends SenderOptions, ReaderOptions, WriterOptions {
 const createStatisticsWait = ({waitsForStatistics}: SharedClientOptions) =>
   waitsForStatistics ? new StatisticsWait() : undefined
 
+const fetchServingNode = cachePerClient((client) => {
+  const query = {columns: 'node,rabbitmq_version', disable_stats: 'true'}
+  return client.get<ServingNode>('/overview', query, {rabbitmq_version: 'string'})
+})
+
 /**
  * A client for the management API of one cluster, authenticated as one user. Paths are relative to `/api`.
  *
@@ -79,17 +85,19 @@ const createStatisticsWait = ({waitsForStatistics}: SharedClientOptions) =>
  * A request passes through a Reader or a Writer, the Sender (errors), the Failover (retries) and an Endpoint (one URL).
  */
 export class HttpClient {
-  /** The original client if this one comes from `withGuard` or `detach`, or else this one. Caches use it as their key. */
+  /** The original client if this one comes from `withGuard` or `detach`, or else this one. */
   readonly unguarded: HttpClient
+  /** What `cachePerClient` has loaded about the user and the cluster. It is shared with `unguarded`. */
+  readonly facts: Facts
   readonly #failover: Failover
   readonly #overrides: ClientOverrides
   readonly #sender: Sender
   readonly #reader: Reader
   readonly #writer: Writer
-  #servingNode: Promise<ServingNode> | undefined
 
-  constructor(failover: Failover, overrides: ClientOverrides = {}, unguarded?: HttpClient) {
+  constructor(failover: Failover, overrides: ClientOverrides = {}, unguarded?: HttpClient, facts = unguarded?.facts) {
     this.unguarded = unguarded ?? this
+    this.facts = facts ?? new Map()
     this.#failover = failover
     this.#overrides = overrides
     this.#sender = new Sender(failover, overrides, {
@@ -174,13 +182,7 @@ export class HttpClient {
 
   /** Fetches the name and RabbitMQ version of the serving node: `GET /api/overview`. Cached, unless the request fails. */
   getServingNode(): Promise<ServingNode> {
-    if (this.unguarded !== this) return this.unguarded.getServingNode()
-    const query = {columns: 'node,rabbitmq_version', disable_stats: 'true'}
-    this.#servingNode ??= this.get<ServingNode>('/overview', query, {rabbitmq_version: 'string'}).catch((error) => {
-      this.#servingNode = undefined
-      throw error
-    })
-    return this.#servingNode
+    return fetchServingNode(this.unguarded)
   }
 
   /** Runs `wait`, and shows "Waiting for `subject`" if that takes long. A function may return '' to hide the notice. */
@@ -345,25 +347,24 @@ export class HttpClient {
     return new HttpClient(this.#failover, {...this.#overrides, cache: {paths, responses: new Map()}})
   }
 
-  /** Returns a client for another command, with the same connections but its own deadline and change tracker. */
-  withOptions(options: SharedClientOptions): HttpClient {
-    return new HttpClient(this.#failover.withOptions(options), {
-      ...this.#overrides,
-      statisticsWait: createStatisticsWait(options),
-    })
+  /**
+   * Returns a client for another command, with the same connections but its own deadline and change tracker.
+   *
+   * @param facts those of another client, if they still hold
+   */
+  withOptions(options: SharedClientOptions, facts?: Facts): HttpClient {
+    const overrides = {...this.#overrides, statisticsWait: createStatisticsWait(options)}
+    return new HttpClient(this.#failover.withOptions(options), overrides, undefined, facts)
   }
 
   /**
-   * Returns a client with the same connections but its own deadline and change tracker, which never awaits statistics.
+   * Like `withOptions`, for a client that never awaits statistics.
    *
    * @param timeout seconds for all requests together, counted from the first one
    */
-  withTimeout(timeout: number): HttpClient {
+  withTimeout(timeout: number, facts?: Facts): HttpClient {
     const {retries, hooks} = this.#failover
-    return new HttpClient(this.#failover.withOptions({timeout, retries, hooks}), {
-      ...this.#overrides,
-      statisticsWait: undefined,
-    })
+    return this.withOptions({timeout, retries, hooks}, facts)
   }
 
   /** Like `withTimeout`, without any guards or checks. Its writes do not count as the command's. */

@@ -3,7 +3,6 @@ import {type Consumer, listHidden} from '../../client/api/consumers.js'
 import * as session from '../../client/api/session/index.js'
 import {hasStatistics} from '../../client/api/statistics.js'
 import {clusterSupports, nodeSupports} from '../../client/api/versions.js'
-import {cachePerClient} from '../../client/http/cache.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, ignoreError, StatisticsDisabled, ToolError} from '../../lib/errors.js'
 import type {ResourceRef} from './counts.js'
@@ -38,11 +37,11 @@ export async function listAmqp10Vhosts(client: HttpClient, vhost?: string, newes
 /** Says, as a clause, that reading the messages of a virtual host with AMQP 0-9-1 would alter them. */
 export const describeAmqp10Loss = (vhost: string): string => `vhost '${vhost}' has AMQP 1.0 clients, and ${consequence}`
 
-const getObservations = cachePerClient(async () => new Map<string, boolean>())
+const observationsByClient = new WeakMap<HttpClient, Map<string, boolean>>()
 
 /** Whether `listAmqp10Vhosts` lists a virtual host. Cached, so that all shovels of a move follow its check. */
 export async function hasAmqp10Clients(client: HttpClient, vhost: string): Promise<boolean> {
-  const observations = await getObservations(client)
+  const observations = observationsByClient.getOrInsertComputed(client.unguarded, () => new Map())
   if (!observations.has(vhost)) observations.set(vhost, (await listAmqp10Vhosts(client, vhost)).length > 0)
   return observations.get(vhost) === true
 }
