@@ -22,7 +22,6 @@ import {fetchAvailableQueue, fetchMoveSource, type MoveSource} from '../operatio
 import {describeHeldBack, moveToQueue} from '../operations/messages/move/to_queue.js'
 import {assertKeepsAmqp10Messages} from '../operations/state/amqp10.js'
 import type {ResourceRef} from '../operations/state/counts.js'
-import {withLocalUriTag} from '../operations/state/link_uris.js'
 
 export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> {
   static override summary = 'Move messages from one queue to another'
@@ -80,7 +79,7 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
   }
 
   protected override get requirements() {
-    return withLocalUriTag(this.client, this.flags.header ? sortingRequirements : moveRequirements)
+    return this.flags.header ? sortingRequirements : moveRequirements
   }
 
   protected override get partitionGuard() {
@@ -131,11 +130,11 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
     const selected = filter && ready > 0 ? await countSelected(filter, backlog, ready) : ready
     const total = selected === 0 ? 0 : ready
     if (total === 0 && !this.isDryRun) await assertNoOtherMove(this.client, source)
-    return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
+    return withCancellation(this.context, this.connection, async (client, cancellation) => {
       const request = {source, total, backlog, filter, selected, routingKey, isLossAllowed, signal: cancellation.signal}
-      await assertKeepsAmqp10Messages(client, request)
-      const pacer = await planPace(client, this.flags.rate, request)
-      const destination = await fetchMoveDestination(client, destinationRef, request)
+      const pacing = assertKeepsAmqp10Messages(client, request).then(() => planPace(client, this.flags.rate, request))
+      const destination = await fetchMoveDestination(client, destinationRef, request, pacing)
+      const pacer = await pacing
       const move = () => moveToQueue(client, this.io, {...request, destination, pacer})
       if (this.isDryRun) {
         await move().catch(ignoreError(DryRunEnd))

@@ -7,6 +7,7 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {formatMovePreview} from '../cli/views/move_preview.js'
 import {createRemainderError, describeDoubts, formatRequeueResult} from '../cli/views/requeue.js'
 import {type Need, ownObjectNeeds, toNeed} from '../client/http/needs.js'
+import {awaitInOrder} from '../lib/parallel.js'
 import {type Backlog, countBacklog} from '../operations/messages/move/backlog.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {assertNoOtherMove, runAfterEarlierMoves} from '../operations/messages/move/earlier_moves.js'
@@ -17,7 +18,7 @@ import {type Doubts, previewRequeue, requeueMessages} from '../operations/messag
 import {findShortfall, summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource, type MoveSource} from '../operations/messages/move/source.js'
 import {assertKeepsAmqp10Messages} from '../operations/state/amqp10.js'
-import {withLocalUriTag} from '../operations/state/link_uris.js'
+import {loadVhost} from '../operations/state/load.js'
 import {confirm} from '../output/prompt.js'
 
 export default class RequeueMessages extends MultiStepCommand<typeof RequeueMessages> {
@@ -71,7 +72,7 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
   }
 
   protected override get requirements() {
-    return withLocalUriTag(this.client, {...sortingRequirements, purpose: 'requeue messages'})
+    return {...sortingRequirements, purpose: 'requeue messages'}
   }
 
   protected override get partitionGuard() {
@@ -104,12 +105,15 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
     const total = Math.min(backlog.messages_ready, count)
     if (filter && total > 0 && !isLossAllowed) await assertSelectsHeaders(filter, backlog)
     if (total === 0 && !this.isDryRun) await assertNoOtherMove(this.client, source)
-    return withCancellation(this.context, this.connection.settings, async (client, cancellation) => {
+    return withCancellation(this.context, this.connection, async (client, cancellation) => {
       const {signal} = cancellation
       const confirm = yes ? undefined : (doubts: Doubts) => this.#confirm(doubts, signal)
       const request = {source, total, backlog, filter, signal, isLossAllowed, confirm}
-      await assertKeepsAmqp10Messages(client, request)
-      const options = {...request, pacer: await planPace(client, this.flags.rate, request)}
+      const [pacer, state] = await awaitInOrder([
+        assertKeepsAmqp10Messages(client, request).then(() => planPace(client, this.flags.rate, request)),
+        loadVhost(client, source.vhost, {queues: 'all', exchanges: 'all'}),
+      ])
+      const options = {...request, pacer, state}
       if (this.isDryRun) return this.#printPreview(await previewRequeue(client, this.context, options), total, backlog)
       const outcome = await requeueMessages(client, this.context, options)
       const {result, requeued, unmatched} = outcome

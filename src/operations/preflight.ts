@@ -13,6 +13,7 @@ import {tokenAdvice} from '../client/http/login.js'
 import {toNeed} from '../client/http/needs.js'
 import {type ExitName, ignoreStatus, NothingChanged, statisticsDisabledReason, ToolError} from '../lib/errors.js'
 import {toCanonicalJson} from '../lib/json.js'
+import {awaitInOrder} from '../lib/parallel.js'
 import {endSentence, pluralize} from '../lib/text.js'
 import {compileBytePatterns} from '../model/byte_pattern.js'
 import {describeMissing, type FeatureName, seriesOf} from '../model/capabilities.js'
@@ -36,6 +37,8 @@ export interface Requirements {
   purpose: string
   features?: readonly FeatureName[]
   tag?: AccessLevel
+  /** Whether the operation gives a link a URI without a host and a password, for which the version decides the `tag`. */
+  usesLocalUris?: boolean
   /** These are checked only for an internal administrator, because other users cannot read their permissions. */
   permissions?: readonly ResourceAccess[]
   /**
@@ -131,9 +134,13 @@ const tagsByAccessLevel: Readonly<Record<AccessLevel, readonly string[]>> = {
 }
 
 /** Checks that the user has the required tag, and returns the problem as a clause if not: `GET /api/whoami`. */
-export const checkTag: Check = async (client, {purpose, tag}) => {
-  if (tag === undefined) return undefined
-  const {name, tags} = await session.whoami(client)
+export const checkTag: Check = async (client, {purpose, usesLocalUris, ...requirements}) => {
+  if (!usesLocalUris && requirements.tag === undefined) return undefined
+  const [{name, tags}, isRestricted] = await awaitInOrder([
+    session.whoami(client),
+    usesLocalUris && versions.nodeSupports(client, 'restrictedLocalUris'),
+  ])
+  const tag = isRestricted ? 'administrator' : (requirements.tag ?? 'policymaker')
   const hasTag = session.parseTags(tags).some((each) => tagsByAccessLevel[tag].includes(each))
   return hasTag ? undefined : `user '${name}' needs the ${tag} tag to ${purpose}`
 }

@@ -14,7 +14,7 @@ import {Redactor} from '../../output/redactor.js'
 import {type Difference, listDifferences, toMap} from '../definitions/kinds/values.js'
 import {findSecrets, redactReason} from '../definitions/load/secrets.js'
 import {preflight} from '../preflight.js'
-import {hasLocalUri, withLocalUriTag} from '../state/link_uris.js'
+import {hasLocalUri} from '../state/link_uris.js'
 
 /** A dynamic shovel or a federation upstream. */
 export interface Link {
@@ -75,7 +75,7 @@ export async function declareLink(
     const guard = await runCheck(client, check)
     if (hasLocalUri({...link, component})) {
       const purpose = `give this ${noun} a URI without a host and a password`
-      await preflight(client, await withLocalUriTag(client, {purpose}))
+      await preflight(client, {purpose, usesLocalUris: true})
     }
     await checkLinkLogins(client, {...link, component})
     if (options['dry-run']) return `The ${noun} would be ${outcome}`

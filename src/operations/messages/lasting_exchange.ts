@@ -6,6 +6,7 @@ import * as session from '../../client/api/session/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {toNeed} from '../../client/http/needs.js'
 import {ignoreError, ignoreStatus, ToolError} from '../../lib/errors.js'
+import {awaitInOrder, mapConcurrently} from '../../lib/parallel.js'
 import {formatList} from '../../lib/text.js'
 import {compileBytePatterns} from '../../model/byte_pattern.js'
 import {
@@ -32,18 +33,20 @@ export async function chooseLastingExchange(
   client: HttpClient,
   {vhost, name: queue}: ResourceRef,
 ): Promise<{name: string; exists: boolean}> {
-  let unusedName: string | undefined
-  for (const name of listLastingNames(queue)) {
-    const exchange = await exchanges.findInKnownVhost(client, vhost, name)
-    if (!exchange) {
-      unusedName ??= name
-      continue
-    }
-    const topology = {exchanges: [exchange], bindings: await bindings.listBySource(client, vhost, name)}
-    if (createLastingChooser(topology)(queue) === name) return {name, exists: true}
-  }
-  if (unusedName === undefined) throw createTakenError(queue)
-  return {name: unusedName, exists: false}
+  const names = listLastingNames(queue)
+  const listBindings = (name: string) => bindings.listBySource(client, vhost, name)
+  // The exchange nearly always has the first name.
+  const [found, firstBindings] = await awaitInOrder([
+    mapConcurrently(names, (name) => exchanges.findInKnownVhost(client, vhost, name)),
+    listBindings(names[0]),
+  ])
+  const existing = found.filter((exchange) => exchange !== undefined)
+  const outgoing = await awaitInOrder(
+    existing.map(({name}) => (name === names[0] ? firstBindings : listBindings(name))),
+  )
+  const name = createLastingChooser({exchanges: existing, bindings: outgoing.flat()})(queue)
+  if (name === undefined) throw createTakenError(queue)
+  return {name, exists: existing.some((exchange) => exchange.name === name)}
 }
 
 /** Chooses the lasting exchange of each queue from a loaded topology. @throws as `chooseLastingExchange` does */
@@ -76,10 +79,15 @@ export const toLastingBinding = ({vhost, name}: ResourceRef, exchange: string): 
 /**
  * Declares and binds a queue's lasting exchange, and returns its name.
  *
+ * @param precondition a step that is under way. The name is chosen meanwhile, and nothing is written unless it succeeds.
  * @throws ToolError (65) as `chooseLastingExchange` does, (77) if the user may not declare or bind it
  */
-export async function declareLastingExchange(client: HttpClient, queue: ResourceRef): Promise<string> {
-  const {name, exists} = await chooseLastingExchange(client, queue)
+export async function declareLastingExchange(
+  client: HttpClient,
+  queue: ResourceRef,
+  precondition?: Promise<unknown>,
+): Promise<string> {
+  const [, {name, exists}] = await awaitInOrder([precondition, chooseLastingExchange(client, queue)])
   if (!exists) await exchanges.declare(client, queue.vhost, name, lastingExchangeProperties)
   try {
     await bindings.create(client, toLastingBinding(queue, name))
@@ -156,15 +164,15 @@ export async function listPermissionWarnings(
 }
 
 /**
- * Checks the caller's permissions for `declareLastingExchange`, and prints the warnings of `listPermissionWarnings`.
+ * Checks the caller's permissions for `declareLastingExchange`, and returns the warnings of `listPermissionWarnings`.
  *
  * @throws MissingPermission (77) as `assertPermitted` does
  */
-export async function checkDeliveries(
+export async function inspectDeliveries(
   client: HttpClient,
   vhost: string,
   deliveries: readonly Delivery[],
-): Promise<void> {
+): Promise<string[]> {
   const needs = deliveries.flatMap(({queue, exchange, exists}) => [
     ...(exists ? [] : [toNeed('configure', exchange)]),
     toNeed('read', exchange),
@@ -174,7 +182,16 @@ export async function checkDeliveries(
     listPermissionWarnings(client, vhost, deliveries),
     needs.length > 0 && assertPermitted(client, {vhost, needs}),
   ])
-  for (const warning of warnings) client.warn(`${warning}.`)
+  return warnings
+}
+
+/** Like `inspectDeliveries`, and prints the warnings. */
+export async function checkDeliveries(
+  client: HttpClient,
+  vhost: string,
+  deliveries: readonly Delivery[],
+): Promise<void> {
+  for (const warning of await inspectDeliveries(client, vhost, deliveries)) client.warn(`${warning}.`)
 }
 
 /** Calls `checkDeliveries` for one queue. */

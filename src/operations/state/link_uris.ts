@@ -1,9 +1,6 @@
-import {nodeSupports} from '../../client/api/versions.js'
-import type {HttpClient} from '../../client/http/client.js'
 import {listUris, parseUri} from '../../lib/amqp_uri.js'
 import {ToolError} from '../../lib/errors.js'
 import {isObject, type Json, type JsonObject} from '../../lib/json.js'
-import type {Requirements} from '../preflight.js'
 
 const isLink = ({component}: JsonObject) => /^(?:shovel$|federation-)/.test(String(component))
 
@@ -69,13 +66,7 @@ export function describeMisleadingUri(parameter: JsonObject): string | undefined
   return `the ${misleading.field} is ambiguous: percent-encode /, ? and # in the credentials, and @ after the host`
 }
 
-/** Adds the tag that a user needs to give a link a URI without a host and a password, as the shovels of moves have. */
-export const withLocalUriTag = async (client: HttpClient, requirements: Requirements): Promise<Requirements> => ({
-  ...requirements,
-  tag: (await nodeSupports(client, 'restrictedLocalUris')) ? 'administrator' : (requirements.tag ?? 'policymaker'),
-})
-
-/** Whether a link has a URI that needs the tag of `withLocalUriTag`. */
+/** Whether a link has a URI that needs the tag of `Requirements.usesLocalUris`. */
 export const hasLocalUri = (parameter: JsonObject): boolean =>
   isLink(parameter) &&
   listUris(parameter.value).some(({uri}) => parseUri(uri)?.address === '' && !/^[^/]*\/\/[^/]*:[^/]+@/.test(uri))

@@ -11,7 +11,7 @@ import {maxNamedObjects} from '../../client/api/queues/single.js'
 import {listUnavailable} from '../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {InvalidName, ignoreError, ignoreStatus, StatisticsDisabled} from '../../lib/errors.js'
-import {awaitAll} from '../../lib/parallel.js'
+import {awaitAll, awaitInOrder, prefetch} from '../../lib/parallel.js'
 import type {QueueDefinition} from '../../model/behaviour/settings.js'
 import {supports} from '../../model/capabilities.js'
 import {affectsRoutes, federates} from '../../model/policy.js'
@@ -48,41 +48,51 @@ const queueFields = [...recordFields, 'messages']
  */
 export async function loadVhost(client: HttpClient, vhost: string, needs: Needs): Promise<VhostState> {
   const {queues: queueNames = [], exchanges: exchangeNames = [], declaredQueues = []} = needs
+  const isNamed = queueNames !== 'all' && exchangeNames !== 'all'
+  const isFew = isNamed && queueNames.length + exchangeNames.length <= maxNamedObjects
+  const existing = isFew ? queueNames.filter((name) => !declaredQueues.some((queue) => queue.name === name)) : []
+  const requests = new Map(existing.map((name) => [name, prefetch(fetchRecord(client, vhost, name))]))
   const rules = await fetchPolicyRules(client, vhost)
   const empty = new VhostState({vhost, rules, queues: new Map(), hasAllQueues: false})
-  if (queueNames !== 'all' && exchangeNames !== 'all') {
+  if (isNamed) {
+    const loading = loadNamed(client, empty.withChanges({declaredQueues}), queueNames, exchangeNames, requests)
     // A name such as `..` cannot be part of a path.
-    const state = await loadNamed(client, empty.withChanges({declaredQueues}), queueNames, exchangeNames).catch(
-      ignoreError(InvalidName),
-    )
+    const state = await loading.catch(ignoreError(InvalidName))
     if (state) return state
   }
   const decidesTies = rules.operatorPolicies.length > 1 && supports(rules.version, 'listedOperatorPolicy')
   const fields = decidesTies ? [...queueFields, 'operator_policy'] : queueFields
-  const listed = needs.listedQueues ?? (await queues.list(client, vhost, fields))
   const needsRoutes = queueNames !== 'all' || exchangeNames.length > 0
-  return (await loadAll(client, empty, listed, needsRoutes)).withChanges({declaredQueues})
+  const [listed, routes] = await awaitInOrder([
+    needs.listedQueues ?? queues.list(client, vhost, fields),
+    needsRoutes ? fetchRoutes(client, empty) : undefined,
+  ])
+  return (await loadAll(client, empty, listed, routes)).withChanges({declaredQueues})
 }
+
+const fetchRoutes = (client: HttpClient, {facts: {vhost, rules}}: VhostState) =>
+  Promise.all([
+    fetchTopology(client, vhost),
+    consumers.countByQueue(client, vhost).catch(ignoreError(StatisticsDisabled)),
+    rules.policies.some(({definition}) => federates(definition))
+      ? parameters.listInVhost(client, vhost).catch(ignoreStatus(401, 403))
+      : [],
+  ])
 
 async function loadAll(
   client: HttpClient,
   empty: VhostState,
   listed: readonly Queue[],
-  needsRoutes: boolean,
+  routes: Awaited<ReturnType<typeof fetchRoutes>> | undefined,
 ): Promise<VhostState> {
-  const {vhost, rules} = empty.facts
   const state = empty.withFacts({
     queues: new Map(listed.map((each) => [each.name, toRecord(each)])),
     hasAllQueues: true,
   })
-  const definitions = rules.policies.map(({definition}) => definition)
+  const definitions = empty.facts.rules.policies.map(({definition}) => definition)
   const hasRoutes = definitions.some(affectsRoutes) || listed.some((each) => 'x-dead-letter-exchange' in each.arguments)
-  if (!needsRoutes && !hasRoutes) return state
-  const [topology, counts, upstreams] = await Promise.all([
-    fetchTopology(client, vhost),
-    consumers.countByQueue(client, vhost).catch(ignoreError(StatisticsDisabled)),
-    definitions.some(federates) ? parameters.listInVhost(client, vhost).catch(ignoreStatus(401, 403)) : [],
-  ])
+  if (!routes && !hasRoutes) return state
+  const [topology, counts, upstreams] = routes ?? (await fetchRoutes(client, empty))
   const toEntry = (queue: Queue) =>
     [queue.name, counts ? countConsumers(queue, counts.get(queue.name)) : 'unknown'] as const
   const facts = {topology, consumers: new Map(listed.map(toEntry)), upstreams}
@@ -92,12 +102,15 @@ async function loadAll(
 /**
  * Loads the named objects one by one, and those that their messages can reach. Returns `undefined` if the whole virtual
  * host must be listed instead, because there are too many or a node may be down.
+ *
+ * @param requests those for queues that are already under way
  */
 async function loadNamed(
   client: HttpClient,
   initial: VhostState,
   queueNames: readonly string[],
   exchangeNames: readonly string[],
+  requests: ReadonlyMap<string, Promise<QueueRecord | undefined>>,
 ): Promise<VhostState | undefined> {
   const {vhost} = initial.facts
   const records = new Map(initial.facts.queues)
@@ -107,9 +120,10 @@ async function loadNamed(
   const wanted = {queue: new Set([...records.keys(), ...queueNames]), exchange: new Set(exchangeNames)}
   const visitedQueues = new Set<string>()
 
+  const fetchQueue = (name: string) => requests.get(name) ?? fetchRecord(client, vhost, name)
   const loadQueue = async (name: string) => {
     visitedQueues.add(name)
-    if (!records.has(name)) records.set(name, await fetchRecord(client, vhost, name))
+    if (!records.has(name)) records.set(name, await fetchQueue(name))
     const retentions = records.get(name) ? toState().possibleRetentions(name) : []
     for (const {deadLetterExchange, deadLetterKey} of retentions.filter(
       (each) => each.listDroppingLimits().length > 0 || each.deadLettersRejections,

@@ -91,6 +91,7 @@ export type ExchangeDeclaration = Pick<Exchange, 'type' | 'durable' | 'auto_dele
  * Declares an exchange: `PUT /api/exchanges/{vhost}/{name}`. An existing exchange is unchanged, and success does not
  * prove that it has the requested properties, because the broker does not compare them all.
  *
+ * @param isVerified `false` omits the check for the mark of an interrupted deletion, which a new name cannot have
  * @throws VhostNotFound (65)
  * @throws ToolError (77) if the user lacks permissions, or may not clear the mark of an interrupted deletion
  */
@@ -99,6 +100,7 @@ export async function declare(
   vhost: string,
   name: string,
   exchange: ExchangeDeclaration,
+  {isVerified = true} = {},
 ): Promise<void> {
   session.assertNoNewline(name)
   assertWritable(exchange.arguments)
@@ -106,8 +108,8 @@ export async function declare(
     if (HttpError.is(error, 404)) throw await vhosts.explainNotFound(client, vhost)
     throw error
   }
-  const exchangePath = path`/exchanges/${vhost}/${name}`
-  await declareWith(client, vhost, name, () => client.put(exchangePath, exchange).catch(explainError))
+  const send = () => client.put(path`/exchanges/${vhost}/${name}`, exchange).catch(explainError)
+  await (isVerified ? declareWith(client, vhost, name, send) : send())
 }
 
 /**
@@ -149,6 +151,16 @@ export async function remove(client: HttpClient, vhost: string, name: string, if
   // Checked here because 4.x responds with 500 instead of this reason if the name of the virtual host is not ASCII.
   const bindings = ifUnused ? await client.list(path`/exchanges/${vhost}/${name}/bindings/source`) : []
   if (bindings.length > 0) throw new ToolError(`exchange '${name}' in vhost '${vhost}' has bindings.`, 'dataError')
+  await removeUnchecked(client, vhost, name, ifUnused)
+}
+
+/** Like `remove`, in one request, for an exchange that the command has declared or listed. */
+export async function removeUnchecked(
+  client: HttpClient,
+  vhost: string,
+  name: string,
+  ifUnused = false,
+): Promise<void> {
   try {
     await client.delete(`${path`/exchanges/${vhost}/${name}`}${ifUnused ? '?if-unused=true' : ''}`)
   } catch (error) {

@@ -11,7 +11,7 @@ import {endSentence} from '../../../lib/text.js'
 import type {Redactor} from '../../../output/redactor.js'
 import {preflight, type Requirements, type ResourceAccess} from '../../preflight.js'
 import {countAdditionalQueues, queueReplacementRequirements} from '../../replace/requirements.js'
-import {hasLocalUri, withLocalUriTag} from '../../state/link_uris.js'
+import {hasLocalUri} from '../../state/link_uris.js'
 import {assertNoPartition} from '../../state/partitions.js'
 import {generateTemporaryName, journalPurpose, temporaryObjectName} from '../../temporary.js'
 import {binding, exchange, parameter, permission, queue, user, vhost as vhostKind, vhostLimits} from '../kinds/index.js'
@@ -29,7 +29,7 @@ export async function preflightPlan(client: HttpClient, plan: Plan, ifNoEntry?: 
   try {
     for (const requirements of [...plan.recoveries.map(toRecoveryRequirements), ...listRequirements(plan, name)])
       await preflight(client, {...requirements, ifNoEntry})
-    if (needsLocalUri(plan)) await preflight(client, await withLocalUriTag(client, {purpose: localUriPurpose}))
+    if (needsLocalUri(plan)) await preflight(client, {purpose: localUriPurpose, usesLocalUris: true})
     await checkLinks(client, plan, name)
   } catch (error) {
     if (!(error instanceof NothingChanged) || plan.recoveries.length === 0) throw error

@@ -1,6 +1,6 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {tokenAdvice} from '../../../client/http/login.js'
-import {connect} from '../../../config/connect.js'
+import {createHooks} from '../../../config/connect.js'
 import type {Settings} from '../../../config/resolve.js'
 import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
@@ -24,11 +24,12 @@ export interface Cancellation {
  */
 export async function withCancellation<T>(
   context: Context,
-  {timeout, ...settings}: Settings,
+  command: {client: HttpClient; settings: Settings},
   move: (client: HttpClient, cancellation: Cancellation) => Promise<T>,
 ): Promise<T> {
   const {io, shutdown, signal} = context
-  const client = connect(context, settings)
+  const {timeout, ...settings} = command.settings
+  const client = command.client.withOptions({...settings, hooks: createHooks(io, settings)}, command.client.facts)
   const controller = new AbortController()
   const cancelTimer = timeout ? clock.setTimer(() => controller.abort(), timeout * 1000) : undefined
   const notice = 'Waiting for in-flight messages. Interrupt again to exit now; you must then run the command again.'
@@ -51,6 +52,5 @@ export async function withCancellation<T>(
     )
   } finally {
     cancelTimer?.()
-    await client.close()
   }
 }

@@ -34,7 +34,7 @@ export function readAlone<T>(
   source: ResourceRef,
   read: (client: HttpClient) => Promise<T>,
 ): Promise<T> {
-  const reader = client.withTimeout(Math.min(client.remainingMs, maxReadDurationMs) / 1000)
+  const reader = client.withTimeout(Math.min(client.remainingMs, maxReadDurationMs) / 1000, client.facts)
   const reading = withClaim(reader, source, () => read(reader))
   return reading.finally(shutdown.addHook(async () => void (await reading)))
 }

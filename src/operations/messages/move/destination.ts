@@ -1,6 +1,9 @@
 import * as queues from '../../../client/api/queues/index.js'
+import {assertAvailable} from '../../../client/api/queues/unavailable.js'
+import * as session from '../../../client/api/session/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
+import {awaitInOrder} from '../../../lib/parallel.js'
 import {type Expiry, hasAmpleRoom} from '../../../model/risks/arrivals.js'
 import {isExempt} from '../../../model/risks/exemptions.js'
 import {describeRisk, type Risk} from '../../../model/risks/risk.js'
@@ -8,7 +11,7 @@ import type {VhostState} from '../../../model/vhost_state.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {loadVhost, type Needs} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
-import {checkDelivery} from '../lasting_exchange.js'
+import {chooseLastingExchange, inspectDeliveries} from '../lasting_exchange.js'
 import {checkDeadLetterKeys, type DeadLetterKeys, toKeyCheck} from './dead_letter_keys.js'
 import {dataLossError} from './errors.js'
 import {type ExpiryRules, fetchExpiryRules, isExpiryLoss, listExpiries, mayExpire} from './expiry.js'
@@ -17,7 +20,7 @@ import {type FindLoss, Lookahead} from './lookahead.js'
 import {assertSurvivesNodeFailure} from './node_failures.js'
 import type {MoveRequest} from './request.js'
 import {refuseUnread} from './sample.js'
-import {fetchAvailableQueue, mayHaveConsumers, mayMissAcknowledgements} from './source.js'
+import {mayHaveConsumers, mayMissAcknowledgements} from './source.js'
 
 /** The checks of the destination queues, which a move repeats as it goes on. */
 export interface DestinationChecks {
@@ -46,20 +49,19 @@ export interface MoveDestination extends ResourceRef, DestinationChecks, LaterCh
 /**
  * Checks that a queue can keep the messages of a move. It may peek at the source, and changes nothing else.
  *
+ * @param precondition a check that is under way, and must pass before the peek
  * @throws ToolError (65) if the queue does not exist, (69) if it is unavailable, (2) if messages would be lost
  */
 export async function fetchMoveDestination(
   client: HttpClient,
   queueRef: ResourceRef,
   request: MoveRequest,
+  precondition: Promise<unknown>,
 ): Promise<MoveDestination> {
   const {vhost, name} = queueRef
   const {total, backlog, routingKey, isLossAllowed} = request
-  await fetchAvailableQueue(client, queueRef)
-  const initial = await loadVhost(client, vhost, toNeeds(name, [{routingKey}]))
-  if (!initial.findQueue(name)) throw queues.notFoundError(vhost, name)
+  const [, {initial, rules, warnings}] = await awaitInOrder([precondition, inspectQueue(client, queueRef, request)])
   const isChecked = total > 0 && !isLossAllowed
-  const rules = isChecked ? await fetchExpiryRules(client, initial, name, request.source) : undefined
   const expiries = rules ? listExpiries(rules, await backlog.fetchSample(), request) : [{routingKey}]
   const load = () => loadVhost(client, vhost, toNeeds(name, expiries))
   const isLoaded = expiries.every((each) => each.routingKey === routingKey && each.ttlMs === undefined)
@@ -71,7 +73,7 @@ export async function fetchMoveDestination(
   if (risk) await refuse(client, state, risk, {...request, expiries})
   if (isChecked) await assertSurvivesNodeFailure(client, request.source, queueRef)
   const keys = isChecked ? await checkDeadLetterKeys(client, state, name, request) : undefined
-  if (total > 0) await checkDelivery(client, queueRef)
+  for (const warning of warnings) client.warn(`${warning}.`)
   return {
     ...queueRef,
     ...((rules || keys) && (await planLaterChecks(client, queueRef, request, {rules, keys}))),
@@ -84,6 +86,24 @@ export async function fetchMoveDestination(
       return currentRisk && describeRisk(currentRisk)
     },
   }
+}
+
+/** Makes the checks that need no peek. */
+async function inspectQueue(client: HttpClient, queueRef: ResourceRef, request: MoveRequest) {
+  const {vhost, name} = queueRef
+  const {source, total, routingKey, isLossAllowed} = request
+  session.assertNoNewline(name)
+  const [, initial, lasting] = await awaitInOrder([
+    assertAvailable(client, vhost, [name]),
+    loadVhost(client, vhost, toNeeds(name, [{routingKey}])),
+    total > 0 && chooseLastingExchange(client, queueRef),
+  ])
+  if (!initial.findQueue(name)) throw await queues.notFoundErrorWithHint(client, vhost, name)
+  const [rules, warnings] = await awaitInOrder([
+    total > 0 && !isLossAllowed ? fetchExpiryRules(client, initial, name, source) : undefined,
+    lasting ? inspectDeliveries(client, vhost, [{queue: name, exchange: lasting.name, exists: lasting.exists}]) : [],
+  ])
+  return {initial, rules, warnings}
 }
 
 /** Peeks before each chunk where that shows its messages, and otherwise leaves the routing keys to the broker. */

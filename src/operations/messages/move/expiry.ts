@@ -33,7 +33,7 @@ export async function fetchExpiryRules(
   queue: string,
   source: MoveSource,
 ): Promise<ExpiryRules | undefined> {
-  const hasOwnTtl = state.findQueue(queue)?.type !== 'stream' && (await savesExpiringMessages(client, source))
+  const hasOwnTtl = state.findQueue(queue)?.type !== 'stream' && (await savesExpiringMessages(client, state, source))
   if (!hasOwnTtl && !state.mayDelay(queue)) return undefined
   // A `local` shovel does not publish a message anew, and so keeps its history.
   const readsDeaths =
@@ -76,8 +76,9 @@ export function mayExpire(state: VhostState, queue: string, rules: ExpiryRules, 
 export const isExpiryLoss = (risk: Risk): boolean => risk.cause === 'message-ttl' && !isExempt('move', risk)
 
 /** In a source without a consumer or a dead-letter exchange, messages with their own TTL would be dropped even sooner. */
-async function savesExpiringMessages(client: HttpClient, source: MoveSource): Promise<boolean> {
-  const retentions = listPermanentRetentions(source, await fetchPolicyRules(client, source.vhost))
+async function savesExpiringMessages(client: HttpClient, {facts}: VhostState, source: MoveSource): Promise<boolean> {
+  const rules = facts.vhost === source.vhost ? facts.rules : await fetchPolicyRules(client, source.vhost)
+  const retentions = listPermanentRetentions(source, rules)
   if (retentions.some((each) => each.deadLetterExchange !== undefined)) return true
   return mayHaveConsumers(client, source)
 }

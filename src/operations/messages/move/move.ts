@@ -5,6 +5,7 @@ import type {Guard} from '../../../client/http/guards.js'
 import {repeatAfterDelay, untilWritten} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
 import {ignoreError, ToolError} from '../../../lib/errors.js'
+import {awaitInOrder} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
 import {pluralize} from '../../../lib/text.js'
 import {QueueUnavailable} from '../../../model/queue_counts.js'
@@ -22,12 +23,13 @@ import {IdleShovelError, moveChunk} from './shovel.js'
 import {type MoveSource, mayMissAcknowledgements} from './source.js'
 import type {StagingOptions} from './staging_plan.js'
 
-/** What every move needs, besides the tag of `withLocalUriTag`: a shovel, and counts that tell when it has finished. */
+/** What every move needs: a shovel, and counts that tell when it has finished. */
 export const moveRequirements = {
   purpose: 'move messages',
   features: ['currentCounts'],
   plugins: ['rabbitmq_shovel'],
   publishes: true,
+  usesLocalUris: true,
 } as const satisfies Requirements
 
 /** The requirements of a move that sorts messages by header. */
@@ -83,11 +85,11 @@ class CapacityShrank extends Error {}
  */
 export async function moveMessages(client: HttpClient, io: Io, options: MoveOptions): Promise<MoveResult> {
   const {source, queue, backlog} = options
-  const move = new Move(client, io, options, {
-    source: await fetchSourceDepth(client, source, backlog),
-    staleSource: backlog.reported,
-    destination: queue?.mayReject ? await fetchDepth(client, queue) : undefined,
-  })
+  const [depth, destination] = await awaitInOrder([
+    fetchSourceDepth(client, source, backlog),
+    queue?.mayReject ? fetchDepth(client, queue) : undefined,
+  ])
+  const move = new Move(client, io, options, {source: depth, staleSource: backlog.reported, destination})
   const raisedLimit = {close: () => restoreDeliveryLimit(client, source, move.shovelName, move.mayRequeueAtLimit)}
   const run = () => withRouteCleanup(raisedLimit, () => move.run())
   await io.withProgress({kind: 'work', describe: () => move.describeProgress()}, run).catch((error) => {
@@ -139,8 +141,7 @@ class Move {
     if (options.pacer?.isStaged === false) options.pacer.total = this.result.total
     this.shovelName = generateMoveName(options.source)
     this.#minPrefetchCount = options.backlog.sampler.minPrefetchCount
-    // The client exists only for this move, so each of its delays may have outdated the checks of the destination.
-    this.#guard = repeatAfterDelay(client, () => this.#checkDestination(), Number.NEGATIVE_INFINITY)
+    this.#guard = repeatAfterDelay(client, () => this.#checkDestination(), options.backlog.since)
   }
 
   describeProgress(): string {
@@ -233,8 +234,17 @@ class Move {
   async #transferChunk({size, isCancellable, minPrefetchCount = this.#minPrefetchCount}: Chunk): Promise<ChunkResult> {
     const {client, result, shovelName} = this
     const {source, queue, route, routingKey, signal} = this.options
+    const explainDeletion = async (error: unknown) => {
+      // If the queue was deleted, the original error names only the exchange in front of it.
+      if (queue && !(await queues.exists(client, queue.vhost, queue.name)))
+        throw queues.notFoundError(queue.vhost, queue.name)
+      throw error
+    }
     await raiseDeliveryLimit(client, source)
-    const depth = await fetchSourceDepth(client, source, this.options.backlog)
+    const [depth] = await awaitInOrder([
+      fetchSourceDepth(client, source, this.options.backlog),
+      route.assertOpen().catch(explainDeletion),
+    ])
     // A quorum queue may still count the previous chunk, so that a shovel that never starts would seem to have moved it.
     const maxCount = source.type === 'quorum' ? this.initial.source.messages - result.moved : depth.messages
     const initialDepth = {...depth, messages: Math.min(depth.messages, maxCount)}
@@ -253,12 +263,7 @@ class Move {
       if (isStaged) await warnOfSurplus(client, this.io, source, depth, size).catch(ignoreError(ToolError))
       return outcome
     }
-    const outcome = await route.carry(runShovel, signal).catch(async (error) => {
-      // If the queue was deleted, the original error names only the exchange in front of it.
-      if (queue && !(await queues.exists(client, queue.vhost, queue.name)))
-        throw queues.notFoundError(queue.vhost, queue.name)
-      throw error
-    })
+    const outcome = await route.carry(runShovel, signal).catch(explainDeletion)
     // Publishers make the estimate for a cancelled shovel too low.
     const removed = outcome.wasCancelled ? initialDepth.messages - (await fetchDepth(client, source)).messages : size
     return {outcome, moved: Math.min(size, Math.max(0, removed))}

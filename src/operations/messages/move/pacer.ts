@@ -72,7 +72,7 @@ export class Pacer {
     while (clock.now() < dueAt && !this.signal.aborted)
       await clock.sleep(Math.min(1000, Math.ceil(dueAt - clock.now())))
     if (this.signal.aborted) return {size: 0, minPrefetchCount: 0}
-    // `route.carry` checks the route before each chunk out of the source.
+    // A chunk out of the source checks the route itself.
     if (this.isStaged) await route.assertOpen()
     const lateMs = Math.min(clock.now() - dueAt, maxCatchUpMs)
     const {initial, current} = this.#redelivered

@@ -34,6 +34,8 @@ export interface Doubts {
 }
 
 interface RequeueOptions extends Pick<MoveOptions, 'source' | 'total' | 'backlog' | 'signal' | 'pacer'> {
+  /** The whole virtual host. */
+  state: VhostState
   filter: HeaderFilter | undefined
   isLossAllowed: boolean
   /** Asks whether messages may go to doubtful origins. Without it, they go there unasked. */
@@ -61,7 +63,7 @@ export async function requeueMessages(
   context: Context,
   options: RequeueOptions,
 ): Promise<RequeueResult> {
-  return (await Requeue.load(client, context, options)).run()
+  return new Requeue(client, context, options).run()
 }
 
 /**
@@ -70,8 +72,8 @@ export async function requeueMessages(
  * @returns the likely queues of origin
  * @throws ToolError as `requeueMessages` does before any change
  */
-export const previewRequeue = async (client: HttpClient, context: Context, options: RequeueOptions) =>
-  (await Requeue.load(client, context, options)).preview()
+export const previewRequeue = (client: HttpClient, context: Context, options: RequeueOptions) =>
+  new Requeue(client, context, options).preview()
 
 interface SampleNeeds {
   filter: HeaderFilter | undefined
@@ -102,15 +104,9 @@ class Requeue {
   constructor(
     readonly client: HttpClient,
     readonly context: Context,
-    readonly state: VhostState,
     readonly options: RequeueOptions,
   ) {
-    this.#origins = new Origins(state, options.source.name)
-  }
-
-  static async load(client: HttpClient, context: Context, options: RequeueOptions): Promise<Requeue> {
-    const state = await loadVhost(client, options.source.vhost, {queues: 'all', exchanges: 'all'})
-    return new Requeue(client, context, state, options)
+    this.#origins = new Origins(options.state, options.source.name)
   }
 
   async preview(): Promise<readonly string[]> {
@@ -120,7 +116,7 @@ class Requeue {
     // Of several likely origins, `run` checks only those that it finds in headers.
     if (destinations.length > 1) {
       await this.#warnOfDeniedConsumers(destinations)
-      const reason = await this.#findLoss(this.state, destinations, total, backlog.since)
+      const reason = await this.#findLoss(this.options.state, destinations, total, backlog.since)
       if (reason) this.client.warn(`${reason}. Messages from there may need --allow-data-loss.`)
     }
     const rekeyed = destinations.find((name) => this.#chooseKey(name) === 'unknown')
@@ -133,7 +129,7 @@ class Requeue {
     const {source, total, filter, backlog, confirm} = this.options
     const {expected} = this.#origins
     if (total === 0) return this.#leaveAll(0)
-    const isSampled = needsSample(this.state, this.#origins, source, {filter, mayAsk: confirm !== undefined})
+    const isSampled = needsSample(this.options.state, this.#origins, source, {filter, mayAsk: confirm !== undefined})
     const sample = isSampled ? await backlog.fetchSample() : undefined
     this.#sample = sample && {...sample, messages: selectMessages(sample.messages, filter)}
     const selected = sample?.messages.length ? this.#sample?.messages : undefined
@@ -146,7 +142,7 @@ class Requeue {
     return this.#move(approved, selected?.length)
   }
 
-  #chooseKey = (queue: string): KeyChoice => chooseKey(this.state, this.#origins, queue, this.#sample)
+  #chooseKey = (queue: string): KeyChoice => chooseKey(this.options.state, this.#origins, queue, this.#sample)
 
   #leaveAll(unmatched: number): RequeueResult {
     const result = createResult(this.options.total)
@@ -167,12 +163,12 @@ class Requeue {
       refused.rekeyed.push(...rekeyed)
     }
     const approved = open.filter(isOpen)
-    await checkDeliveries(this.client, this.options.source.vhost, planDeliveries(this.state.topology, approved))
+    await checkDeliveries(this.client, this.options.source.vhost, planDeliveries(this.options.state.topology, approved))
     return approved
   }
 
   async #warnOfDeniedConsumers(queues: readonly string[]): Promise<void> {
-    const deliveries = planDeliveries(this.state.topology, queues)
+    const deliveries = planDeliveries(this.options.state.topology, queues)
     for (const warning of await listPermissionWarnings(this.client, this.options.source.vhost, deliveries))
       this.client.warn(`${warning}.`)
   }
@@ -195,7 +191,7 @@ class Requeue {
     const {source, total, backlog, filter, isLossAllowed} = this.options
     const load = () => loadVhost(client, source.vhost, {queues})
     // The user may have taken a long time to confirm a queue.
-    const state = queues.every(this.#origins.isTrusted) ? this.state : await load()
+    const state = queues.every(this.#origins.isTrusted) ? this.options.state : await load()
     const records = queues.flatMap((name) => state.findQueue(name) ?? [])
     const unavailable = records.find((queue) => !isAvailable(queue))
     if (unavailable) throw new QueueUnavailable({...unavailable, vhost: source.vhost})

@@ -4,7 +4,7 @@ import {clusterSupports} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ignoreError, TooLarge} from '../../../lib/errors.js'
 import {toCanonicalJson} from '../../../lib/json.js'
-import {mapConcurrently} from '../../../lib/parallel.js'
+import {awaitAll, mapConcurrently} from '../../../lib/parallel.js'
 import {assertRequirements} from '../../preflight.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {toMatchArguments} from './header_filter.js'
@@ -62,14 +62,24 @@ export class RequeueRoute extends StagedRoute {
   async openTo(queues: readonly string[]): Promise<void> {
     const originCount = Math.max(1, queues.length)
     const needs = {queueCount: 3 + originCount, possibleQueueCount: this.#countPossibleOrigins(queues) - originCount}
-    await this.openStaged({type: 'headers', alternate: 'unsorted', ...needs}, async () => {
-      const exchange = await this.addExchange('fanout', {suffix: 'unsorted'})
-      this.#unsorted = await this.addStagingQueue()
-      this.#copies = await this.addQueueForCopies()
-      for (const {name} of [this.#unsorted, this.#copies]) await this.bind(exchange, {name, type: 'queue'})
-      await this.addReturnPath('unmatched')
-      await mapConcurrently(queues, (queue) => this.#addOrigin(queue, !this.#options.filter))
-    })
+    await this.openStaged({type: 'headers', alternate: 'unsorted', ...needs}, () =>
+      awaitAll([
+        this.#addUnsortedPath(),
+        this.addReturnPath('unmatched'),
+        mapConcurrently(queues, (queue) => this.#addOrigin(queue, !this.#options.filter)),
+      ]),
+    )
+  }
+
+  async #addUnsortedPath(): Promise<void> {
+    const [exchange, unsorted, copies] = await awaitAll([
+      this.addExchange('fanout', {suffix: 'unsorted'}),
+      this.addStagingQueue(),
+      this.addQueueForCopies(),
+    ])
+    this.#unsorted = unsorted
+    this.#copies = copies
+    await mapConcurrently([unsorted, copies], ({name}) => this.bind(exchange, {name, type: 'queue'}))
   }
 
   /** Each message that the sample has not shown may come from another of the likely origins. */

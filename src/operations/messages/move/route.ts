@@ -5,6 +5,7 @@ import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ignoreError, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
+import {awaitAll, awaitInOrder, mapConcurrently} from '../../../lib/parallel.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {generateMoveName, isAbandoned, isTemporary, movePrefix, toMoveNamePattern} from '../../temporary.js'
 import {declareLastingExchange} from '../lasting_exchange.js'
@@ -78,22 +79,28 @@ export class TemporaryRoute {
     this.exchange = this.name
   }
 
-  /** Opens a route to one queue: through its lasting exchange or, for a temporary queue, a temporary one. */
+  /**
+   * Opens a route to one queue: through its lasting exchange or, for a temporary queue, a temporary one.
+   *
+   * @param checks are under way, and must pass before a route with a `name` writes anything
+   */
   static async toQueue(
     client: HttpClient,
     source: ResourceRef,
     queue: ResourceRef,
     name?: string,
+    checks?: Promise<unknown>,
   ): Promise<TemporaryRoute> {
     const route = new TemporaryRoute(client, source, queue.vhost, name)
     await route.open(async () => {
       // This unbound exchange tells other moves out of the source queue that this one is running.
-      if (route.#hasGeneratedName) await route.addExchange('fanout')
+      const precondition = route.#hasGeneratedName ? route.addExchange('fanout') : checks
       if (isTemporary(queue.name)) {
+        await precondition
         route.exchange = await route.addExchange('fanout', route.#hasGeneratedName ? {suffix: 'entry'} : {})
         await route.bind(route.exchange, {name: queue.name, type: 'queue'})
       } else {
-        route.exchange = await declareLastingExchange(client, queue)
+        route.exchange = await declareLastingExchange(client, queue, precondition)
         route.#queue = queue.name
       }
     })
@@ -162,7 +169,7 @@ export class TemporaryRoute {
     this.#declaredExchanges.set(name, vhost)
     const exchangeArguments = alternateExchange === undefined ? {} : {'alternate-exchange': alternateExchange}
     const properties = {type, durable: true, auto_delete: true, internal: false, arguments: exchangeArguments}
-    await exchanges.declare(this.#client, vhost, name, properties)
+    await exchanges.declare(this.#client, vhost, name, properties, {isVerified: !this.#hasGeneratedName})
     if (isClaim) await this.#claimSource()
     return name
   }
@@ -183,9 +190,8 @@ export class TemporaryRoute {
     return 1
   }
 
-  /** Checks that the route is intact, and calls `runShovel` to move one chunk. */
-  async carry(runShovel: () => Promise<ShovelOutcome>, _signal: AbortSignal): Promise<ShovelOutcome> {
-    await this.assertOpen()
+  /** Calls `runShovel` to move one chunk. Call `assertOpen` first. */
+  carry(runShovel: () => Promise<ShovelOutcome>, _signal: AbortSignal): Promise<ShovelOutcome> {
     return runShovel()
   }
 
@@ -202,40 +208,56 @@ export class TemporaryRoute {
    *   it, or if the exchange `QUEUE.rmqctl` is no longer bound to exactly its queue
    */
   async assertOpen(): Promise<void> {
-    const createError = (reason: string) =>
-      new ToolError(`the move stopped, because ${reason}. Run the command again.`, 'partial')
+    await awaitInOrder([this.#assertClaim(), this.#assertExchange()])
+  }
+
+  async #assertClaim(): Promise<void> {
     if (this.#hasGeneratedName && !(await exchanges.find(this.#client, this.#source.vhost, this.name)))
-      throw createError('its temporary exchange was deleted')
+      throw createStopError('its temporary exchange was deleted')
+  }
+
+  async #assertExchange(): Promise<void> {
     if (this.#queue === undefined) {
       const isChecked = this.#hasGeneratedName && this.exchange === this.name
       if (isChecked || (await exchanges.find(this.#client, this.vhost, this.exchange))) return
-      throw createError(`the exchange '${this.exchange}' was deleted`)
+      throw createStopError(`the exchange '${this.exchange}' was deleted`)
     }
     const outgoing = await bindings.listBySource(this.#client, this.vhost, this.exchange)
     if (
       outgoing.length === 0 ||
       outgoing.some((each) => each.destination !== this.#queue || each.destination_type !== 'queue')
     )
-      throw createError(`the bindings of exchange '${this.exchange}' have changed`)
+      throw createStopError(`the bindings of exchange '${this.exchange}' have changed`)
   }
 
   /** Deletes the temporary exchanges and queues of the route, but goes on renewing its claim. */
   protected async dismantle(): Promise<void> {
-    for (const name of this.#declaredExchanges.keys()) if (!isStep(name)) await this.#deleteExchange(name)
-    for (const name of this.#declaredQueues) await ignoreNotFound(queues.remove(this.#client, this.vhost, name, []))
+    await awaitAll([
+      ...this.#declaredExchanges
+        .keys()
+        .filter((name) => !isStep(name))
+        .map((name) => this.#deleteExchange(name)),
+      ...this.#declaredQueues.values().map((name) => ignoreNotFound(queues.remove(this.#client, this.vhost, name, []))),
+    ])
     this.#declaredQueues.clear()
   }
 
   /** Deletes the temporary exchanges and queues of the route, and releases its claim. */
   async close(): Promise<void> {
-    await this.dismantle().finally(() => this.stopRenewal())
-    for (const name of this.#declaredExchanges.keys()) await this.#deleteExchange(name)
+    const deleteSteps = () =>
+      mapConcurrently(this.#declaredExchanges.keys().filter(isStep), (name) => this.#deleteExchange(name))
+    await awaitAll([this.dismantle(), this.stopRenewal().then(deleteSteps)])
   }
 
   async #deleteExchange(name: string): Promise<void> {
-    await ignoreNotFound(exchanges.remove(this.#client, this.#declaredExchanges.get(name) ?? this.#source.vhost, name))
+    await ignoreNotFound(
+      exchanges.removeUnchecked(this.#client, this.#declaredExchanges.get(name) ?? this.#source.vhost, name),
+    )
     this.#declaredExchanges.delete(name)
   }
 }
+
+const createStopError = (reason: string): ToolError =>
+  new ToolError(`the move stopped, because ${reason}. Run the command again.`, 'partial')
 
 const isStep = (name: string): boolean => /-step-\d+$/.test(name)

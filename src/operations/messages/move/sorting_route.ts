@@ -2,7 +2,7 @@ import * as policies from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock, sleepUntil} from '../../../lib/clock.js'
-import {mapConcurrently} from '../../../lib/parallel.js'
+import {awaitAll, awaitInOrder, mapConcurrently} from '../../../lib/parallel.js'
 import {canCheckPermissions, preflight} from '../../preflight.js'
 import {newQuorumQueueDelayMs, type ResourceRef} from '../../state/counts.js'
 import {assertMayDeliver, chooseLastingExchange} from '../lasting_exchange.js'
@@ -78,8 +78,9 @@ export abstract class SortingRoute extends TemporaryRoute {
    */
   protected async openStaged({type, alternate, ...needs}: Layout, complete: () => Promise<unknown>): Promise<void> {
     const {filter} = this.#options
-    this.#declaration = await planStagingQueues(this.#client, this.staging, this.#options, needs)
-    await this.#assertMessagesCanReturn()
+    const planning = planStagingQueues(this.#client, this.staging, this.#options, needs)
+    await this.#assertMessagesCanReturn(planning)
+    this.#declaration = await planning
     const properties = alternate === undefined ? {} : {alternateExchange: `${this.name}-${alternate}`}
     await this.open(async () => {
       // A later move deletes the entry exchange to stop this one, so it must exist before all other objects.
@@ -88,8 +89,7 @@ export abstract class SortingRoute extends TemporaryRoute {
         await this.addExchange(type, {...properties, suffix: 'selected'})
       } else await this.addExchange(type, properties)
       await policies.set(this.#client, 'policies', this.vhost, toStagingPrefix(this.name), toStagingPolicy(this.name))
-      if (filter) await this.#addFilter(filter)
-      await complete()
+      await awaitAll([...(filter ? [this.addReturnPath('unselected'), this.#addFilter(filter)] : []), complete()])
       // The staging queues of a paced move can outlive a node that the source shares with a destination.
       if (this.deliveryPacer && !this.#options.isLossAllowed)
         await mapConcurrently(this.lanes, ({from, to}) => assertSurvivesNodeFailure(this.#client, from, to))
@@ -98,7 +98,6 @@ export abstract class SortingRoute extends TemporaryRoute {
   }
 
   async #addFilter(filter: HeaderFilter): Promise<void> {
-    await this.addReturnPath('unselected')
     for (const headers of listCombinations(filter))
       await this.bind(this.name, {name: this.sortingExchange, type: 'exchange'}, '', toMatchArguments(headers))
   }
@@ -112,10 +111,10 @@ export abstract class SortingRoute extends TemporaryRoute {
 
   /** Declares an exchange and a staging queue for the messages that return to the source. */
   protected async addReturnPath(reason: ReturnReason): Promise<void> {
-    const from = await this.addStagingQueue()
+    const [from, exchange] = await awaitAll([this.addStagingQueue(), this.addExchange('fanout', {suffix: reason})])
     // New messages may take the room that these have left in the source.
     this.returnLanes.set(reason, {from, to: toQueueTarget(this.staging.source, 'return'), isChecked: false})
-    await this.bind(await this.addExchange('fanout', {suffix: reason}), {name: from.name, type: 'queue'})
+    await this.bind(exchange, {name: from.name, type: 'queue'})
   }
 
   protected async addStagingQueue(): Promise<StagingQueue> {
@@ -141,12 +140,11 @@ export abstract class SortingRoute extends TemporaryRoute {
     return {vhost: this.vhost, name, type}
   }
 
-  /** Checks the permissions for the lasting exchange of the source, by testing them if they cannot be read. */
-  async #assertMessagesCanReturn(): Promise<void> {
+  /** Checks the permissions for the lasting exchange of the source. If they cannot be read, it tests them after `checks`. */
+  async #assertMessagesCanReturn(checks: Promise<unknown>): Promise<void> {
     const {source} = this.staging
     const {vhost} = this
-    if (!(await canCheckPermissions(this.#client, vhost))) return assertMayDeliver(this.#client, source)
-    const {name} = await chooseLastingExchange(this.#client, source)
+    const [, {name}] = await awaitInOrder([checks, chooseLastingExchange(this.#client, source)])
     const permissions = [
       {vhost, access: 'configure', name},
       {vhost, access: 'read', name},
@@ -154,6 +152,10 @@ export abstract class SortingRoute extends TemporaryRoute {
       {vhost, access: 'read', name: this.name},
       {vhost, access: 'write', name: `${toStagingPrefix(this.name)}-0`},
     ] as const
-    await preflight(this.#client, {purpose: `stage messages, and bind '${source.name}' to '${name}'`, permissions})
+    const [canCheck] = await awaitInOrder([
+      canCheckPermissions(this.#client, vhost),
+      preflight(this.#client, {purpose: `stage messages, and bind '${source.name}' to '${name}'`, permissions}),
+    ])
+    if (!canCheck) await assertMayDeliver(this.#client, source)
   }
 }

@@ -4,9 +4,9 @@ import {assertAvailable} from '../../../client/api/queues/unavailable.js'
 import * as session from '../../../client/api/session/index.js'
 import {hasStatistics} from '../../../client/api/statistics.js'
 import {countNodes} from '../../../client/api/versions.js'
-import {QueueNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
+import {awaitInOrder, prefetch} from '../../../lib/parallel.js'
 import type {Queue} from '../../../model/queue.js'
 import {describeRisk} from '../../../model/risks/risk.js'
 import type {ResourceRef} from '../../state/counts.js'
@@ -29,10 +29,12 @@ export interface MoveSource extends SourceQueue, DeliveryLimitPlan {
 /** @throws ToolError (65) if the queue does not exist, (69) if it is unavailable */
 export async function fetchAvailableQueue(client: HttpClient, {vhost, name}: ResourceRef): Promise<Queue> {
   session.assertNoNewline(name)
-  await assertAvailable(client, vhost, [name])
-  return queues.get(client, vhost, name, fields).catch(async (error) => {
-    throw error instanceof QueueNotFound ? await queues.notFoundErrorWithHint(client, vhost, name) : error
-  })
+  const [, queue] = await awaitInOrder([
+    assertAvailable(client, vhost, [name]),
+    queues.find(client, vhost, name, fields),
+  ])
+  if (!queue) throw await queues.notFoundErrorWithHint(client, vhost, name)
+  return queue
 }
 
 /**
@@ -73,5 +75,7 @@ export const mayMissAcknowledgements = async (client: HttpClient, {type}: Pick<Q
   type === 'classic' && ((await countNodes(client)) ?? 1) > 1
 
 /** Whether the statistics show a consumer of the source, or are disabled: `GET /api/consumers/{vhost}`. */
-export const mayHaveConsumers = async (client: HttpClient, source: MoveSource): Promise<boolean> =>
-  !(await hasStatistics(client)) || (await consumers.listOfQueue(client, source)).length > 0
+export async function mayHaveConsumers(client: HttpClient, source: MoveSource): Promise<boolean> {
+  const listing = prefetch(consumers.listOfQueue(client, source))
+  return !(await hasStatistics(client)) || (await listing).length > 0
+}

@@ -3,7 +3,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {repeatAfterDelay, runCheck} from '../../../client/http/revalidation.js'
 import {clock, sleepUntil} from '../../../lib/clock.js'
 import {ignoreError, ToolError} from '../../../lib/errors.js'
-import {mapConcurrently} from '../../../lib/parallel.js'
+import {awaitAll, mapConcurrently, prefetch} from '../../../lib/parallel.js'
 import {pluralize} from '../../../lib/text.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {assertMayDeliver} from '../lasting_exchange.js'
@@ -64,6 +64,11 @@ export class StagedRoute extends SortingRoute {
     return [...this.delivered.values()].reduce((sum, count) => sum + count, 0)
   }
 
+  /** Whether all messages have left the staging queues, since the shovels out of the source take at most `total`. */
+  get #isComplete(): boolean {
+    return this.#deliveredCount + this.returnedCount === this.#options.total
+  }
+
   /** Adds to the error of a failed move how many messages each queue has received. */
   withDeliveries(error: unknown, verb: 'moved' | 'requeued'): unknown {
     if (!(error instanceof ToolError) || this.delivered.size === 0) return error
@@ -113,20 +118,21 @@ export class StagedRoute extends SortingRoute {
   override async carry(runShovel: () => Promise<ShovelOutcome>, signal: AbortSignal): Promise<ShovelOutcome> {
     this.#hasFailed = true
     this.#holdsMessagesBack = true
-    const outcome = await super.carry(runShovel, signal).catch(explainOutage)
+    const outcome = await runShovel().catch(explainOutage)
     const results = [await this.sortStaged(signal).catch(explainStop)]
     const failures: ToolError[] = []
     const transfers = await this.#listTransfers(this.lanes)
     if (this.deliveryPacer) this.deliveryPacer.total += transfers.reduce((sum, {count}) => sum + count, 0)
     for (const transfer of transfers) {
       const {to, count} = transfer
-      await this.assertOpen()
+      const precondition = prefetch(this.assertOpen())
       try {
-        const result = await this.#deliver(transfer, signal, this.deliveryPacer)
+        const result = await this.#deliver(transfer, {signal, precondition}, this.deliveryPacer)
         results.push(result)
         const accepted = count - result.remaining
         if (accepted > 0) this.delivered.set(to.name, (this.delivered.get(to.name) ?? 0) + accepted)
       } catch (error) {
+        await precondition
         if (!(error instanceof ToolError) || error instanceof MoveInProgressError) explainOutage(error)
         failures.push(await this.#explainFailure(to, error))
       }
@@ -152,12 +158,12 @@ export class StagedRoute extends SortingRoute {
    */
   override async flush(signal: AbortSignal) {
     let wasDisrupted = false
-    for (const [reason, lane] of this.returnLanes) {
+    for (const [reason, lane] of this.#isComplete ? [] : this.returnLanes) {
       const [transfer] = await this.#listTransfers([lane])
       await this.assertOpen()
       if (!transfer) continue
       this.returned[reason] = transfer.count
-      const result = await this.#deliver(transfer, signal).catch((error) => {
+      const result = await this.#deliver(transfer, {signal}).catch((error) => {
         if (!(error instanceof WouldLoseMessages)) explainStop(error)
       })
       wasDisrupted ||= result?.wasDisrupted ?? false
@@ -173,13 +179,13 @@ export class StagedRoute extends SortingRoute {
     return (await mapConcurrently(lanes, countLane).catch(explainStop)).filter(({count}) => count > 0)
   }
 
-  async #deliver(transfer: Lane & Transfer, signal: AbortSignal, pacer?: Pacer): Promise<TransferResult> {
-    if (pacer && signal.aborted) return {remaining: transfer.count, wasDisrupted: false, isStarved: false}
+  async #deliver(transfer: Lane & Transfer, options: TransferOptions, pacer?: Pacer): Promise<TransferResult> {
+    if (pacer && options.signal?.aborted) return {remaining: transfer.count, wasDisrupted: false, isStarved: false}
     const check = async () => this.#options.isLossAllowed || assertKept(this.#client, transfer)
     const guard = transfer.isChecked
       ? repeatAfterDelay(this.#client, check, this.#createdAt)
       : await runCheck(this.#client, check)
-    return this.transfer(transfer, {guard, signal, pace: pacer && ((maxSize) => pacer.next(this, maxSize))})
+    return this.transfer(transfer, {...options, guard, pace: pacer && ((maxSize) => pacer.next(this, maxSize))})
   }
 
   protected async transfer(transfer: Transfer, options: TransferOptions): Promise<TransferResult> {
@@ -209,8 +215,7 @@ export class StagedRoute extends SortingRoute {
 
   async #removeStaging(): Promise<void> {
     const isDrained = !this.#hasFailed && !this.#holdsMessagesBack
-    // The shovels take at most `total` messages, and only ready ones are counted.
-    const isComplete = isDrained && this.#deliveredCount + this.returnedCount === this.#options.total
+    const isComplete = isDrained && this.#isComplete
     // The renewals go on only if `dismantle` leaves an exchange.
     const isHeld = isComplete || (await this.renewClaim())
     await this.dismantle()
@@ -220,7 +225,7 @@ export class StagedRoute extends SortingRoute {
       throw new ToolError('another move seems to be returning the staged messages.', 'partial')
     }
     if (!isComplete) await assertNoneWithheld(this.#client, this.staging, this.#flushedAt)
-    await deleteStaging(this.#client, this.staging)
+    await awaitAll([deleteStaging(this.#client, this.staging), super.close().catch(ignoreError(ToolError))])
   }
 }
 

@@ -1,6 +1,7 @@
 import * as queues from '../../../client/api/queues/index.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {omitUndefined} from '../../../lib/json.js'
+import {prefetch} from '../../../lib/parallel.js'
 import {replicaFields} from '../../../model/queue.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
 import {preflight, type Requirements} from '../../preflight.js'
@@ -51,13 +52,16 @@ export async function planStagingQueues(
   needs: QueueNeeds,
 ): Promise<queues.QueueDeclaration> {
   const {source} = staging
+  const {filter, total, selected = smallestSelection.messages} = options
+  const additionalQueues = new Map([[source.vhost, needs.queueCount + (filter ? 1 : 0)]])
+  const {possibleQueueCount} = needs
+  const limitCheck = prefetch(preflight(client, {purpose: 'stage the messages', additionalQueues, possibleQueueCount}))
   const [{type, node, slave_nodes: mirrors}, state] = await Promise.all([
     queues.get(client, source.vhost, source.name, replicaFields),
     loadVhost(client, source.vhost, {queues: [source.name]}),
   ])
   if (!state.findQueue(source.name)) throw queues.notFoundError(source.vhost, source.name)
   const retention = state.retention(source.name)
-  const {filter, total, selected = smallestSelection.messages} = options
   if (filter) await assertUnselectedFit(client, source, retention, total - selected)
   const needsQuorum = options.pacer !== undefined && (await mayMissAcknowledgements(client, {type}))
   const isReplicated = type === 'quorum' || Boolean(mirrors?.length) || needsQuorum
@@ -71,12 +75,7 @@ export async function planStagingQueues(
   const declaration = {durable: true, auto_delete: false, arguments: args}
   if (!options.isLossAllowed && state.facts.rules.operatorPolicies.length > 0)
     await assertQueuesKeepMessages(client, staging, declaration, {total, previousTtlMs: retention.limit('message-ttl')})
-  const additionalQueues = new Map([[source.vhost, needs.queueCount + (filter ? 1 : 0)]])
-  await preflight(client, {
-    purpose: 'stage the messages',
-    additionalQueues,
-    possibleQueueCount: needs.possibleQueueCount,
-  })
+  await limitCheck
   return isReplicated || node === undefined ? declaration : {...declaration, node}
 }
 

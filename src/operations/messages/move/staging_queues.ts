@@ -7,7 +7,7 @@ import type {Guard} from '../../../client/http/guards.js'
 import {runCheck, untilWritten} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
-import {mapConcurrently} from '../../../lib/parallel.js'
+import {awaitInOrder, mapConcurrently} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
 import {pluralize} from '../../../lib/text.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
@@ -72,11 +72,12 @@ export const toQueueTarget = (
   operation: TransferTarget['operation'] = 'move',
 ): TransferTarget => ({vhost, name, type: 'queue', operation})
 
-/** Opens the route on which a shovel empties the staging queue `from`. The caller must close it. */
-const openTransferRoute = async (client: HttpClient, from: ResourceRef, to: TransferTarget) =>
-  to.type === 'queue'
-    ? TemporaryRoute.toQueue(client, from, to, from.name)
-    : new TemporaryRoute(client, from, to.vhost, to.name)
+/** Opens the route on which a shovel empties the staging queue `from`, once `checks` have passed. The caller must close it. */
+async function openTransferRoute(client: HttpClient, {from, to}: Transfer, checks: Promise<unknown>) {
+  if (to.type === 'queue') return TemporaryRoute.toQueue(client, from, to, from.name, checks)
+  await checks
+  return new TemporaryRoute(client, from, to.vhost, to.name)
+}
 
 export interface Transfer {
   from: StagingQueue
@@ -122,6 +123,8 @@ export interface TransferOptions {
   /** Repeats the caller's check for message loss if the request that starts the first shovel is delayed. */
   guard?: Guard
   signal?: AbortSignal
+  /** A check that is under way. Nothing is written unless it passes. */
+  precondition?: Promise<void>
   /** See `Pacer.next`. */
   pace?: ((maxSize: number) => Promise<PacedChunk>) | undefined
 }
@@ -140,47 +143,59 @@ export async function transferStaged(
   client: HttpClient,
   {shovelName}: Staging,
   transfer: Transfer,
-  {guard, signal, pace}: TransferOptions,
+  {guard, signal, pace, precondition}: TransferOptions,
 ): Promise<TransferResult> {
   const {from, to} = transfer
   const receivers = to.type === 'queue' ? [to.name] : []
-  await assertAvailable(client, to.vhost, receivers)
-  const route = await openTransferRoute(client, from, to)
+  const assertReceiving = () => assertAvailable(client, to.vhost, receivers)
+  const route = await openTransferRoute(client, transfer, awaitInOrder([precondition, assertReceiving()]))
   const guardedClient = guard ? client.withGuard(untilWritten(guard)) : client
-  const runShovel: ShovelRunner = async (sizing) => {
-    const initialDepth = await fetchDepth(client, from)
-    const chunk = {...sizing, source: from, route, shovelName, initialDepth, signal, routingKey: to.routingKey}
-    const outcome = await moveChunk(guardedClient, chunk)
-    await route.assertOpen()
-    await assertAvailable(client, to.vhost, receivers)
-    return outcome
+  const steps: ChunkSteps = {
+    pace,
+    runShovel: (sizing) =>
+      moveChunk(guardedClient, {...sizing, source: from, route, shovelName, signal, routingKey: to.routingKey}),
+    assertDelivered: () => awaitInOrder([route.assertOpen(), assertReceiving()]),
   }
-  return withRouteCleanup(route, () => transferInChunks(client, transfer, runShovel, pace))
+  return withRouteCleanup(route, () => transferInChunks(client, transfer, steps))
 }
 
-/** Moves one chunk. */
-type ShovelRunner = (sizing: Pick<ChunkOptions, 'size' | 'prefetchCount'>) => Promise<ShovelOutcome>
+interface ChunkSteps extends Pick<TransferOptions, 'pace'> {
+  runShovel: (sizing: Pick<ChunkOptions, 'size' | 'prefetchCount' | 'initialDepth'>) => Promise<ShovelOutcome>
+  /** Checks that the route and its queue have outlasted the shovel. */
+  assertDelivered: () => Promise<unknown>
+}
 
 async function transferInChunks(
   client: HttpClient,
   {from, to, count}: Transfer,
-  runShovel: ShovelRunner,
-  pace: TransferOptions['pace'],
+  {pace, runShovel, assertDelivered}: ChunkSteps,
 ): Promise<TransferResult> {
   const result = {remaining: count, wasDisrupted: false, isStarved: false}
   let isRepeating = false
   while (result.remaining > 0) {
-    const room = Math.min(await fetchSafeCapacity(client, to, pace !== undefined), result.remaining)
+    const [capacity, initialDepth] = await awaitInOrder([
+      fetchSafeCapacity(client, to, pace !== undefined),
+      fetchDepth(client, from),
+    ])
+    const room = Math.min(capacity, result.remaining)
     const {size, minPrefetchCount: prefetchCount} = (await pace?.(room)) ?? {size: room}
     if (size === 0) return {...result, remaining: await countStaged(client, from)}
     const previous = result.remaining
     // Even the last paced chunk has a size, since it would otherwise take all the messages that were rejected before.
-    const outcome = await runShovel({size: pace || size < previous ? size : 'queue-length', prefetchCount})
+    const outcome = await runShovel({
+      size: pace || size < previous ? size : 'queue-length',
+      prefetchCount,
+      initialDepth,
+    })
     result.wasDisrupted ||= outcome.wasDisrupted
     result.isStarved ||= outcome.isStarved
     // Staged messages can expire.
     const unsent = outcome.isStarved ? 0 : previous - size
-    result.remaining = await countRemaining(client, from, unsent, pace !== undefined)
+    const [, remaining] = await awaitInOrder([
+      assertDelivered(),
+      countRemaining(client, from, unsent, pace !== undefined),
+    ])
+    result.remaining = remaining
     if (result.remaining >= previous) break
     // A classic queue on another node than the shovel can miss its last acknowledgements.
     if (isRepeating && from.type === 'classic')

@@ -7,7 +7,6 @@ import {maxOf} from '../../../lib/numbers.js'
 import {awaitAll} from '../../../lib/parallel.js'
 import {canCheckPermissions, preflight} from '../../preflight.js'
 import type {ResourceRef} from '../../state/counts.js'
-import {withLocalUriTag} from '../../state/link_uris.js'
 import {type ChunkRequest, readChunk, type StreamSource} from './chunk.js'
 import {removeAbandonedCopies} from './copy.js'
 
@@ -37,13 +36,14 @@ export class StreamReader {
       purpose: 'read a stream',
       plugins: ['rabbitmq_shovel'] as const,
       publishes: true,
+      usesLocalUris: true,
       permissions: [{...stream, access: 'read'} as const],
     }
     await awaitAll([
       assertAvailable(client, stream.vhost, [stream.name]),
       assertMayRead(source),
       assertLocalReplica(client, stream),
-      withLocalUriTag(client, requirements).then((each) => preflight(client, each)),
+      preflight(client, requirements),
     ])
     const reader = new StreamReader(source)
     const [first, end] = await awaitAll([
