@@ -8,7 +8,18 @@ const entries = readdirSync(join(import.meta.dirname, 'src'), {recursive: true, 
   .flatMap((file) => /^(?:commands|hooks)\/.*(?=\.ts$)/.exec(file.replaceAll('\\', '/')) ?? [])
   .sort()
 
-/** Bundles the program into `dist`, with the packages that it needs. Each command and each `import()` has a file of its own. */
+/**
+ * Describes a file of the bundle that has these modules, and all that they import unless an earlier group has it.
+ *
+ * @param {string} name
+ * @param {string[]} modules paths in `src`, without the extension
+ */
+const groupModules = (name, modules) => ({
+  name,
+  test: new RegExp(`/src/(${modules.join('|')})\\.ts$`.replaceAll('/', '[\\\\/]')),
+})
+
+/** Bundles the program into `dist`, with the packages that it needs. Each command has a file of its own. */
 export default defineConfig({
   cwd: import.meta.dirname,
   input: {
@@ -41,6 +52,26 @@ export default defineConfig({
     exports: 'named',
     entryFileNames: '[name].cjs',
     chunkFileNames: '[name].cjs',
+    // Finding and reading a file takes longer than compiling most modules, so those that most commands need share three files.
+    codeSplitting: {
+      groups: [
+        groupModules('core', ['main']),
+        // Commands that send no request import these too, and must not load undici with them.
+        groupModules('shared', [
+          'cli/base/base',
+          'cli/flags/json_argument',
+          'cli/lists/all_vhosts',
+          'cli/lists/list_query',
+          'client/api/nodes/index',
+          'client/http/fixed_routes',
+          'client/http/unknown_outcomes',
+          'client/http/validate',
+          'client/table_values',
+          'config/resolve',
+        ]),
+        groupModules('api', ['cli/base/action', 'cli/base/list']),
+      ],
+    },
     // V8 reads ASCII faster.
     charset: 'ascii',
     comments: false,

@@ -4,6 +4,7 @@ import {type CheckResult, hasPassed} from './check_result.js'
 import type {AlignedListOptions, FormatOptions, ListPart} from './formatters/formatter.js'
 import {type FormatterName, loadFormatter, machineReadableFormatters} from './formatters/index.js'
 import type {Io} from './io.js'
+import {finishCheck} from './nagios.js'
 import {Redactor} from './redactor.js'
 import {escapeLineForTerminal} from './terminal.js'
 
@@ -189,14 +190,12 @@ export class Printer {
    *   OK
    */
   async printCheck({status, summary, metrics = [], details = [], ...result}: CheckResult): Promise<void> {
-    if (this.isNagios) {
-      const {finishCheck} = await import('./nagios.js')
+    if (this.isNagios)
       return finishCheck(this.#io, {
         status,
         summary: [summary, ...details].join('\n'),
         metrics: typeof metrics === 'function' ? await metrics() : metrics,
       })
-    }
     const isPass = hasPassed({status})
     const {layout = 'bare', object = {result: isPass ? 'ok' : 'error'}} = result
     if (this.isObjectFormat) {

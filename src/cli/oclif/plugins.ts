@@ -1,6 +1,7 @@
 import type {Command} from '@oclif/core/command'
 import type {Config} from '@oclif/core/config'
 import * as Flags from '@oclif/core/flags'
+import {loadHelpClass} from '@oclif/core/help'
 import {parse} from '@oclif/core/parser'
 import {isDryRunSet} from '../../config/layers.js'
 import {UsageError} from '../../lib/errors.js'
@@ -23,7 +24,7 @@ export const isPluginTopic = (config: Config, name: string): boolean =>
 
 /** Prints the help of a plugin's command or topic with the configured help class. */
 export async function printPluginHelp(config: Config, id: string): Promise<void> {
-  const Help = await (await import('@oclif/core/help')).loadHelpClass(config)
+  const Help = await loadHelpClass(config)
   await new Help(config).showHelp([id])
 }
 

@@ -1,6 +1,15 @@
 import {spawn, spawnSync} from 'node:child_process'
 import {once} from 'node:events'
-import {cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempDisposableSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 
@@ -14,30 +23,40 @@ import {runVia} from '../../helpers/via.js'
 const recorder = `
   const {writeFileSync} = require('node:fs')
   process.on('exit', () => {
-    const files = Object.keys(require.cache)
+    const files = Object.keys(require.cache).filter((file) => file !== __filename)
     writeFileSync(process.env.LOADED, JSON.stringify({files, modules: process.moduleLoadList}))
   })`
 
+interface Loaded {
+  files: string[]
+  modules: string[]
+}
+
+/** Runs a command that must succeed. */
+async function recordStart(args: string[]): Promise<Loaded> {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'rmqctl-start-'))
+  const file = join(directory.path, 'recorder.cjs')
+  writeFileSync(file, recorder)
+  const env = {HOME: directory.path, LOADED: join(directory.path, 'loaded.json')}
+  const child = spawn(process.execPath, ['--require', file, program, ...args], {env, stdio: 'ignore'})
+  expect(await once(child, 'exit')).toEqual([0, null])
+  return JSON.parse(readFileSync(env.LOADED, 'utf8'))
+}
+
 describe('a start of list_queues', () => {
   const servers = new Servers()
-  const directory = mkdtempSync(join(tmpdir(), 'rmqctl-start-'))
-  let loaded: {files: string[]; modules: string[]}
+  let loaded: Loaded
 
   beforeAll(async () => {
-    const file = join(directory, 'recorder.cjs')
-    writeFileSync(file, recorder)
     const port = await servers.http((_request, response) => {
       response.writeHead(200, brokerHeaders).end('[{"name":"orders","messages":1}]')
     })
-    const LOADED = join(directory, 'loaded.json')
-    const env = {HOME: directory, RMQCTL_URL: `http://127.0.0.1:${port}`, LOADED}
-    const child = spawn(process.execPath, ['--require', file, program, 'list_queues'], {env, stdio: 'ignore'})
-    expect(await once(child, 'exit')).toEqual([0, null])
-    loaded = JSON.parse(readFileSync(LOADED, 'utf8'))
+    loaded = await recordStart(['list_queues', '--url', `http://127.0.0.1:${port}`])
   }, 60_000)
-  afterAll(async () => {
-    await servers.close()
-    rmSync(directory, {recursive: true})
+  afterAll(() => servers.close())
+
+  it('loads at most 40 files', () => {
+    expect(loaded.files.length, loaded.files.join('\n')).toBeLessThanOrEqual(40)
   })
 
   it.each(['LocalCommand', 'port-forward', 'SocksClient', 'oauth4webapi', 'renewAt:'])(
@@ -55,6 +74,11 @@ describe('a start of list_queues', () => {
     for (const name of ['crypto', 'http2', 'https', 'tls', 'zlib'])
       expect(loaded.modules).not.toContain(`NativeModule ${name}`)
   })
+})
+
+it.each(['help', 'hash_password s3cret'])('%s loads no HTTP client', async (line) => {
+  const {modules} = await recordStart(line.split(' '))
+  expect(modules).not.toContain('NativeModule http')
 })
 
 it('prints no warnings of Node.js', async () => {
