@@ -52,9 +52,11 @@ export default defineConfig({
     exports: 'named',
     entryFileNames: '[name].cjs',
     chunkFileNames: '[name].cjs',
-    // Finding and reading a file takes longer than compiling most modules, so those that most commands need share three files.
+    // Finding and reading a file takes longer than compiling most modules, so those that most commands need share a few files.
     codeSplitting: {
       groups: [
+        // `start` must not load `core` before it has enabled the compile cache.
+        groupModules('home_directory', ['lib/home_directory']),
         groupModules('core', ['main']),
         // Commands that send no request import these too, and must not load undici with them.
         groupModules('shared', [

@@ -1,6 +1,6 @@
-import {homedir} from 'node:os'
-import {isAbsolute, join, resolve} from 'node:path'
+import {join, resolve} from 'node:path'
 import {ConfigError} from '../lib/errors.js'
+import {locateXdgDirectory} from '../lib/home_directory.js'
 import type {Context} from '../output/context.js'
 import {readTextFileSync} from '../output/input.js'
 import {emptyValueError} from './empty_variables.js'
@@ -94,12 +94,6 @@ export function readSettingFile({value, source}: ExplicitValue): string {
 export function locateConfig(explicitConfig: ExplicitValue | undefined, env: NodeJS.ProcessEnv): string {
   if (explicitConfig) return resolve(explicitConfig.value)
   return join(locateXdgDirectory(env, 'XDG_CONFIG_HOME', '.config'), 'rmqctl', 'config.toml')
-}
-
-/** Returns the directory in an XDG variable if it is absolute, or else `fallback` in the home directory. */
-export function locateXdgDirectory(env: NodeJS.ProcessEnv, variable: string, fallback: string): string {
-  const directory = env[variable]
-  return directory && isAbsolute(directory) ? directory : join(env.HOME || homedir(), fallback)
 }
 
 export function findExplicitConfig({config}: ConnectionFlags, env: NodeJS.ProcessEnv): ExplicitValue | undefined {

@@ -1,5 +1,6 @@
 import fs from 'node:fs'
 import os from 'node:os'
+import {isAbsolute, join} from 'node:path'
 
 /**
  * Returns the directory to use as `HOME`, or `undefined` if the current one is usable. A daemon such as Icinga keeps the
@@ -23,4 +24,10 @@ function isHomeUsable(): boolean {
     // A command may create a missing directory.
     return (error as NodeJS.ErrnoException).code === 'ENOENT'
   }
+}
+
+/** Returns the directory in an XDG variable if it is absolute, or else `fallback` in the home directory. */
+export function locateXdgDirectory(env: NodeJS.ProcessEnv, variable: string, fallback: string): string {
+  const directory = env[variable]
+  return directory && isAbsolute(directory) ? directory : join(env.HOME || os.homedir(), fallback)
 }

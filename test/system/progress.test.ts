@@ -30,6 +30,8 @@ describe('the progress line on a terminal', {timeout: 60_000}, () => {
     const env = {
       PATH: `${bin}:${process.env.PATH}`,
       HOME: directory,
+      // Programs that end with their terminal would write compiled code while the directory is removed.
+      NODE_DISABLE_COMPILE_CACHE: '1',
       // So would bash write its history.
       HISTFILE: '/dev/null',
       PS1: '$ ',

@@ -4,10 +4,10 @@ import {readdir, rm} from 'node:fs/promises'
 import {join} from 'node:path'
 import {ConfigError, ignoreError} from '../../lib/errors.js'
 import {assertTrusted} from '../../lib/file_owners.js'
+import {locateXdgDirectory} from '../../lib/home_directory.js'
 import type {Context} from '../../output/context.js'
 import {readTextFile} from '../../output/input.js'
 import {rewriteFile} from '../file/writing.js'
-import {locateXdgDirectory} from '../profiles.js'
 
 /** The OAuth 2 tokens that `rmqctl login` stores on disk. */
 export interface StoredLogin {

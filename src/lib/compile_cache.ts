@@ -1,0 +1,48 @@
+import {existsSync, lstatSync, mkdirSync, readdirSync, realpathSync, rmSync} from 'node:fs'
+import {enableCompileCache, getCompileCacheDir} from 'node:module'
+import {basename, dirname, isAbsolute, join} from 'node:path'
+import {locateXdgDirectory} from './home_directory.js'
+
+/** Node.js never removes the entries of its earlier versions, or those of an installation that is gone. */
+const maxAgeMs = 30 * 24 * 3600 * 1000
+
+/**
+ * Has Node.js keep the compiled code of the files that are loaded from now on, in `~/.cache/rmqctl/compiled`. That code
+ * is executed, so this does nothing unless the directory is private to the effective user, nor on Windows, which has no
+ * user IDs. It never throws.
+ */
+export function useCompileCache(env: NodeJS.ProcessEnv): void {
+  const uid = process.geteuid?.()
+  if (uid === undefined || env.NODE_DISABLE_COMPILE_CACHE !== undefined || getCompileCacheDir()) return
+  try {
+    const cacheHome = locateXdgDirectory(env, 'XDG_CACHE_HOME', '.cache')
+    const cache = join(cacheHome, 'rmqctl', 'compiled')
+    const missingPaths = [cacheHome, dirname(cache), cache].filter((path) => !existsSync(path))
+    for (const path of missingPaths) mkdirSync(join(resolveTrusted(dirname(path), uid), basename(path)), 0o700)
+    // Filling the cache takes time, and a container may have no second run.
+    if (missingPaths.length > 0) return
+    const directory = resolveTrusted(cache, uid)
+    const stats = lstatSync(directory)
+    if (stats.uid !== uid || (stats.mode & 0o077) !== 0) return
+    if (Date.now() - stats.mtimeMs > maxAgeMs)
+      for (const name of readdirSync(directory)) rmSync(join(directory, name), {recursive: true})
+    enableCompileCache(directory)
+  } catch {
+    // The command only starts more slowly.
+  }
+}
+
+/** Returns the real path of a directory. @throws Error if it is missing, or if another user could replace it */
+function resolveTrusted(directory: string, uid: number): string {
+  const realPath = realpathSync.native(directory)
+  if (isAbsolute(directory) && isTrusted(directory, uid) && isTrusted(realPath, uid)) return realPath
+  throw new Error(`Another user could replace ${directory}.`)
+}
+
+/** Unlike `findOwnershipProblem`, this throws for a missing parent, which another user could create in `/tmp` after the check. */
+function isTrusted(path: string, uid: number): boolean {
+  if (path !== dirname(path) && !isTrusted(dirname(path), uid)) return false
+  const stats = lstatSync(path)
+  const isSticky = (stats.mode & 0o1000) !== 0
+  return [0, uid].includes(stats.uid) && (stats.isSymbolicLink() || isSticky || (stats.mode & 0o022) === 0)
+}
