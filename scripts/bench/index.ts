@@ -9,8 +9,10 @@ import {measureDefinitions} from './definitions.js'
 import {measureEveryday} from './everyday.js'
 import {getHyperfineVersion} from './hyperfine.js'
 import {measureListing} from './listing.js'
+import {measureOverSlowLink} from './messages/over_slow_link.js'
 import {messageTables} from './messages/tables.js'
 import {measureScale} from './scale.js'
+import {measureStartup} from './startup.js'
 import {builds} from './subjects.js'
 
 const pagePath = join(import.meta.dirname, '../../docs/internals/performance.md')
@@ -28,12 +30,14 @@ const conversions = [0, 10].flatMap((messagesPerQueue) =>
 
 const tables: Record<string, (broker: Broker) => Promise<string>> = {
   'Everyday commands': (broker) => measureEveryday(broker, nodePath),
+  'Start-up': async (broker) => measureStartup(broker, nodePath),
   'Many changes': (broker) => measureChanges(broker, nodePath),
   'Long lists': (broker) => measureListing(broker, nodePath, [100, 1000, 10_000]),
   'Definitions with 10,000 queues and 10,000 bindings': (broker) => measureDefinitions(broker, nodePath, 10_000),
   'A large broker': (broker) => measureScale(broker, nodePath),
   'Conversion to quorum queues': (broker) => measureConversion(broker, nodePath, conversions),
   ...messageTables(nodePath),
+  'Jobs over a slow link': (broker) => measureOverSlowLink(broker, nodePath),
 }
 
 /**

@@ -1,14 +1,14 @@
 import {writeFileSync} from 'node:fs'
 import type {ConfirmChannel} from 'amqplib'
 
+import type {Broker} from '../../../test/helpers/broker/index.js'
 import {createMessage, declareQueue, fillQueues, fillWithDeadLetters, listIds, type Workload} from './workload.js'
 
 /** The name of a job in both programs of `programs/`. */
 export type JobName = 'backup' | 'restore' | 'move' | 'filteredMove' | 'requeue'
 
-/** What each program in `programs/` receives, as JSON in its only argument. */
+/** Each program in `programs/` receives this and its `job`, as JSON in its only argument. */
 export interface Task extends Workload {
-  job: JobName
   amqpUrl: string
   url: string
   authorization: string
@@ -23,6 +23,8 @@ export interface Job {
   toArgs(task: Task): string[]
   /** Returns the queue that must have a message afterwards, or `undefined` for the backup file. */
   findDestination(id: number, task: Task): string | undefined
+  /** Checks what the messages do not show. @throws Error */
+  verify?(broker: Broker): Promise<void>
 }
 
 const listOrigins = ({originCount}: Workload): string[] => Array.from({length: originCount}, (_, i) => `origin.${i}`)

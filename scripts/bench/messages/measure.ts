@@ -5,7 +5,7 @@ import type {Broker} from '../../../test/helpers/broker/index.js'
 import {drainQueue} from '../../../test/helpers/live/queue_messages.js'
 import {measureUsage, type Usage} from '../peak_memory.js'
 import {buildEnv, builds, formatAuthorization} from '../subjects.js'
-import {type JobName, jobs, type Task} from './jobs.js'
+import {type Job, type JobName, jobs, type Task} from './jobs.js'
 import {declareQueue, listIds, readId, vhost, type Workload, withChannel, withVhost} from './workload.js'
 
 export interface Comparison {
@@ -22,41 +22,48 @@ export async function measureJob(
   job: JobName,
   workload: Workload,
 ): Promise<Comparison> {
-  const task: Task = {
-    ...workload,
-    job,
-    amqpUrl: broker.amqpUrl,
-    url: broker.url,
-    authorization: formatAuthorization(broker),
-    vhost,
-    file: join(broker.directory, 'backup.jsonl'),
-  }
+  const task = createTask(broker, workload)
+  const runOnce = (program: string, ...args: string[]) =>
+    runJob(broker, jobs[job], task, program, async () =>
+      measureUsage([nodePath, program, ...args], buildEnv(broker.url, broker.directory)),
+    )
   const runBaseline = (name: string) =>
-    runOnce(broker, task, [nodePath, join(import.meta.dirname, 'programs', name), JSON.stringify(task)])
+    runOnce(join(import.meta.dirname, 'programs', name), JSON.stringify({...task, job}))
   const script = await runBaseline('amqp.js')
   const lowerBound = await runBaseline('http.js')
   const rmqctl: Usage[] = []
-  for (const build of builds)
-    rmqctl.push(await runOnce(broker, task, [nodePath, build, ...jobs[job].toArgs(task), '--vhost', vhost]))
+  for (const build of builds) rmqctl.push(await runOnce(build, ...jobs[job].toArgs(task), '--vhost', vhost))
   return {rmqctl, script, lowerBound}
 }
 
-function runOnce(broker: Broker, task: Task, argv: [nodePath: string, program: string, ...string[]]): Promise<Usage> {
+/** Adds the broker's addresses and the path of a file to a workload. */
+export const createTask = (broker: Broker, workload: Workload): Task => ({
+  ...workload,
+  amqpUrl: broker.amqpUrl,
+  url: broker.url,
+  authorization: formatAuthorization(broker),
+  vhost,
+  file: join(broker.directory, 'backup.jsonl'),
+})
+
+/** Prepares a job in a new virtual host, and calls `run`, which starts `program`. @throws Error if the result is wrong */
+export function runJob<T>(broker: Broker, job: Job, task: Task, program: string, run: () => Promise<T>): Promise<T> {
   return withVhost(broker, async () => {
     await withChannel(broker, async (channel) => {
       await declareQueue(channel, task, 'source')
-      await jobs[task.job].prepare(channel, task)
+      await job.prepare(channel, task)
     })
-    const usage = measureUsage(argv, buildEnv(broker.url, broker.directory))
-    await assertDelivered(broker, task, argv[1])
+    const result = await run()
+    await assertDelivered(broker, job, task, program)
+    await job.verify?.(broker)
     rmSync(task.file, {force: true})
-    return usage
+    return result
   })
 }
 
 /** @throws Error unless each message is at its destination once, and no other is there or in the source */
-async function assertDelivered(broker: Broker, task: Task, program: string): Promise<void> {
-  const idsByDestination = Map.groupBy(listIds(task), (id) => jobs[task.job].findDestination(id, task))
+async function assertDelivered(broker: Broker, job: Job, task: Task, program: string): Promise<void> {
+  const idsByDestination = Map.groupBy(listIds(task), (id) => job.findDestination(id, task))
   idsByDestination.getOrInsert('source', [])
   for (const [queue, expected] of idsByDestination) {
     const payloads = queue === undefined ? readPayloads(task.file) : await drainQueue(broker, vhost, queue)
