@@ -128,6 +128,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
 
   'scale/definitions': ['3.13.7', '4.2.5'],
   'scale/migrate': ['4.2.5'],
+  'scale/move_round_trips': ['4.2.5'],
   'scale/simulated': ['4.2.5'],
 
   'parity/encryption': [...matrixVersions, '3.12.13'],

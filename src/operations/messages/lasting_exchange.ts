@@ -5,7 +5,7 @@ import {assertPermitted} from '../../client/api/permissions/prediction.js'
 import * as session from '../../client/api/session/index.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {toNeed} from '../../client/http/needs.js'
-import {ignoreError, ignoreStatus, ToolError} from '../../lib/errors.js'
+import {ignoreError, ignoreStatus, onStatus, ToolError} from '../../lib/errors.js'
 import {awaitInOrder, mapConcurrently} from '../../lib/parallel.js'
 import {formatList} from '../../lib/text.js'
 import {compileBytePatterns} from '../../model/byte_pattern.js'
@@ -88,9 +88,13 @@ export async function declareLastingExchange(
   precondition?: Promise<unknown>,
 ): Promise<string> {
   const [, {name, exists}] = await awaitInOrder([precondition, chooseLastingExchange(client, queue)])
-  if (!exists) await exchanges.declare(client, queue.vhost, name, lastingExchangeProperties)
-  try {
+  const bind = async (isVerified: boolean) => {
+    if (!exists) await exchanges.declare(client, queue.vhost, name, lastingExchangeProperties, {isVerified})
     await bindings.create(client, toLastingBinding(queue, name))
+  }
+  try {
+    // The binding fails if the broker has not created the exchange, with 500 if a name is not ASCII.
+    await bind(false).catch(onStatus(exists ? [] : [404, 500], () => bind(true)))
   } catch (error) {
     // The broker does not auto-delete an exchange that never had a binding.
     if (!exists) await exchanges.remove(client, queue.vhost, name, true).catch(ignoreError(ToolError))

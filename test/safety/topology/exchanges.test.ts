@@ -7,6 +7,7 @@ import {callApi} from '../../helpers/broker/api.js'
 import {passThrough, respondWith} from '../../helpers/intercepting_proxy.js'
 import {clusterPollOptions} from '../../helpers/live/nodes.js'
 import {putBehindProxy} from '../../helpers/live/proxy.js'
+import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../../helpers/live/requests.js'
 import {broker} from '../../helpers/live/shared_broker.js'
 import {asRmqctl, createToolLink, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
@@ -70,6 +71,16 @@ describe('an exchange whose deletion was interrupted', () => {
     expect(await runRmqctl(broker, args, {link: createToolLink(tool)})).toMatchObject({exitCode: 0})
     expect(await exists()).toBe(true)
     expect(await send('GET', marks)).toMatchObject([{name: 'other'}])
+  })
+
+  it.each(['jobs', 'jöbs'])('is created by a move to %s', async (queue) => {
+    const segment = encodeURIComponent(queue)
+    for (const name of ['parked', segment]) await send('PUT', `/queues/effects/${name}`, {durable: true})
+    await send('PUT', `${marks}/${segment}.rmqctl`, {value: true})
+    await fillQueue(broker, 'effects', 'parked', 1)
+    const result = await runRmqctl(broker, ['move_messages', '-p', 'effects', 'parked', queue], asRmqctl)
+    expect(result).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await drainQueue(broker, 'effects', queue)).toEqual(['0'])
   })
 })
 

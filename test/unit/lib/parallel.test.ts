@@ -2,7 +2,7 @@ import {setImmediate} from 'node:timers/promises'
 
 import {describe, expect, it} from 'vitest'
 
-import {awaitAll, concurrency, consumeConcurrently, Mutex} from '../../../src/lib/parallel.js'
+import {awaitAll, awaitInOrder, concurrency, consumeConcurrently, Mutex} from '../../../src/lib/parallel.js'
 
 describe('concurrent writes', () => {
   it('inParallel starts nothing after an error, and rejects when nothing is in flight', async () => {
@@ -26,6 +26,12 @@ describe('concurrent writes', () => {
     await expect(awaitAll([slow, Promise.reject(new Error('earlier'))])).rejects.toThrow('earlier')
     expect(isDone).toBe(true)
   })
+})
+
+it('awaitInOrder rejects with the error of the first read in the list, even if another fails sooner', async () => {
+  const slow = setImmediate().then(() => Promise.reject(new Error('first')))
+  await expect(awaitInOrder([undefined, slow, Promise.reject(new Error('second'))])).rejects.toThrow('first')
+  expect(await awaitInOrder([setImmediate(1), false])).toEqual([1, false])
 })
 
 it('a mutex is released if its task throws synchronously', async () => {

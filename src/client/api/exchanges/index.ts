@@ -91,7 +91,7 @@ export type ExchangeDeclaration = Pick<Exchange, 'type' | 'durable' | 'auto_dele
  * Declares an exchange: `PUT /api/exchanges/{vhost}/{name}`. An existing exchange is unchanged, and success does not
  * prove that it has the requested properties, because the broker does not compare them all.
  *
- * @param isVerified `false` omits the check for the mark of an interrupted deletion, which a new name cannot have
+ * @param isVerified `false` omits the check for the mark of an interrupted deletion, which prevents the creation
  * @throws VhostNotFound (65)
  * @throws ToolError (77) if the user lacks permissions, or may not clear the mark of an interrupted deletion
  */

@@ -153,10 +153,13 @@ export class RequeueRoute extends StagedRoute {
    * would duplicate a message whose headers name two queues.
    */
   async #addEvidenceExchanges(): Promise<string> {
-    let next = `${this.name}-unmatched`
-    for (const suffix of evidenceKinds.toReversed())
-      next = await this.addExchange('headers', {suffix, alternateExchange: next})
-    return next
+    const addLink = (suffix: string, index: number) =>
+      this.addExchange('headers', {
+        suffix,
+        alternateExchange: `${this.name}-${evidenceKinds[index + 1] ?? 'unmatched'}`,
+      })
+    await awaitAll(evidenceKinds.map(addLink))
+    return `${this.name}-${evidenceKinds[0]}`
   }
 
   async #bindEvidence({queue, evidence, headers}: Origin): Promise<void> {

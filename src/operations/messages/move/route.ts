@@ -3,6 +3,7 @@ import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {DryRunEnd} from '../../../client/http/guards.js'
 import {ignoreError, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {awaitAll, awaitInOrder, mapConcurrently} from '../../../lib/parallel.js'
@@ -112,7 +113,7 @@ export class TemporaryRoute {
     try {
       await declare()
     } catch (error) {
-      await this.close().catch(ignoreError(ToolError))
+      await this.close().catch(ignoreError(ToolError)).catch(ignoreError(DryRunEnd))
       throw error
     }
   }
@@ -169,6 +170,7 @@ export class TemporaryRoute {
     this.#declaredExchanges.set(name, vhost)
     const exchangeArguments = alternateExchange === undefined ? {} : {'alternate-exchange': alternateExchange}
     const properties = {type, durable: true, auto_delete: true, internal: false, arguments: exchangeArguments}
+    // A generated name is new, so no interrupted deletion can have marked it.
     await exchanges.declare(this.#client, vhost, name, properties, {isVerified: !this.#hasGeneratedName})
     if (isClaim) await this.#claimSource()
     return name

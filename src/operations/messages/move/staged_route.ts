@@ -158,9 +158,9 @@ export class StagedRoute extends SortingRoute {
    */
   override async flush(signal: AbortSignal) {
     let wasDisrupted = false
-    for (const [reason, lane] of this.#isComplete ? [] : this.returnLanes) {
+    for (const [reason, lane] of this.returnLanes) {
       const [transfer] = await this.#listTransfers([lane])
-      await this.assertOpen()
+      if (transfer || !this.#isComplete) await this.assertOpen()
       if (!transfer) continue
       this.returned[reason] = transfer.count
       const result = await this.#deliver(transfer, {signal}).catch((error) => {

@@ -185,6 +185,22 @@ describe('staged messages', () => {
     expect([contents().failed, listStaged()]).toEqual([failed, staged])
   })
 
+  it('return to the source if a shovel has taken more than it should, although all others are delivered', async () => {
+    broker.once(/^PUT \/parameters/, () => {
+      const unmatched = broker.leftovers.find((name) => name.endsWith('-staging-1'))
+      broker.queues.get(String(unmatched))?.messages.push(...createMessages(1))
+    })
+    await requeue()
+    expect([contents(), broker.leftovers]).toEqual([{failed: ['m1'], jobs: ['m1', 'm2']}, []])
+  })
+
+  it('are not delivered once a later move has deleted the claim', async () => {
+    broker.once(/^GET \/queues.*-staging-2/, () => void broker.exchanges.delete(String(broker.leftovers.toSorted()[0])))
+    const {exitCode, stderr} = await requeue()
+    expect([exitCode, stderr]).toEqual([3, expect.stringMatching(/^Error:\sthe move stopped, because its temporary/im)])
+    expect([contents().jobs, broker.exchanges.has('jobs.rmqctl')]).toEqual([[], false])
+  })
+
   it('are not deleted if they appear after the last count', async () => {
     broker.once(/^PUT \/parameters/, () => {
       broker.once(/^DELETE \/exchanges/, (_, [name]) => void broker.addQueue(`${name}-staging-0`, [{payload: 'late'}]))

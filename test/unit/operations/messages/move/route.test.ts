@@ -33,6 +33,27 @@ describe('a temporary route', () => {
     await expect(route.assertOpen()).rejects.toThrow("the exchange 'entry' was deleted")
   })
 
+  it.each([
+    ['passed', true],
+    ['failed', false],
+  ])('writes only after the checks that are under way, which have %s', async (_, hasPassed) => {
+    const checks = Promise.withResolvers<void>()
+    const opening = TemporaryRoute.toQueue(connectToMock(), source, {vhost: '/', name: 'b'}, 'entry', checks.promise)
+    await expect.poll(() => broker.requests.join()).toContain('b.rmqctl/bindings/source')
+    expect(broker.writes).toEqual([])
+    if (hasPassed) checks.resolve()
+    else checks.reject(new Error('down'))
+    expect(await opening.then(({exchange}) => exchange, String)).toBe(hasPassed ? 'b.rmqctl' : 'Error: down')
+    expect(broker.writes).toHaveLength(hasPassed ? 2 : 0)
+  })
+
+  it('declares no lasting exchange if another move has the claim', async () => {
+    broker.addQueue('c')
+    const other = await TemporaryRoute.toQueue(connectToMock(), source, {vhost: '/', name: 'c'})
+    await expect(open()).rejects.toThrow('other moves')
+    expect([broker.exchanges.has('b.rmqctl'), broker.leftovers]).toEqual([false, [other.name]])
+  })
+
   it('repeats an interrupted binding', async () => {
     const route = new TemporaryRoute(connectToMock(), source, '/')
     broker.once(/^POST \/bindings/, () => Promise.reject(Object.assign(new Error('reset'), {code: 'ECONNRESET'})))
