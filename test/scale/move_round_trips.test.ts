@@ -1,11 +1,12 @@
 import {describe, expect, it} from 'vitest'
 import {measureRoundTrips} from '../helpers/counting_proxy.js'
+import {withInstantShovels} from '../helpers/live/proxy.js'
 import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-/** Puts `count` dead letters of `jobs` into `dead`, and returns them with a command. Nothing was moved to `jobs` before. */
+/** Runs a command that returns `count` dead letters from `dead` to `jobs`, which has no lasting exchange yet. */
 async function measure(vhost: string, count: number, args: string[]) {
   await createVhost(broker, vhost)
   const deadLettering = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead'}
@@ -14,7 +15,7 @@ async function measure(vhost: string, count: number, args: string[]) {
   await fillQueue(broker, vhost, 'jobs', count)
   await rejectAll(broker, vhost, 'jobs', count)
   const run = (url: string) => runRmqctl({...broker, url}, [...args, '-p', vhost], asRmqctl)
-  const {result, roundTrips, requests} = await measureRoundTrips(broker.url, run)
+  const {result, roundTrips, requests} = await measureRoundTrips((await withInstantShovels(broker)).url, run)
   expect(result).toMatchObject({exitCode: 0, stderr: ''})
   expect(await drainQueue(broker, vhost, 'jobs')).toEqual(Array.from({length: count}, (_, index) => `${index}`))
   await sendRequest(broker, 'DELETE', `/vhosts/${vhost}`)

@@ -1,5 +1,6 @@
-import {onTestFinished} from 'vitest'
+import {onTestFinished, vi} from 'vitest'
 
+import {callApi} from '../broker/api.js'
 import type {Broker} from '../broker/index.js'
 import {InterceptingProxy, type ProxyHandler} from '../intercepting_proxy.js'
 
@@ -9,3 +10,12 @@ export async function putBehindProxy(broker: Broker, handler: ProxyHandler): Pro
   onTestFinished(proxy.close)
   return {...broker, url: await proxy.http(handler)}
 }
+
+/** Like `putBehindProxy`, for a broker whose self-deleting shovels end at once, so that one poll is always enough. */
+export const withInstantShovels = (broker: Broker): Promise<Broker> =>
+  putBehindProxy(broker, async (request, response, proxy) => {
+    const {status, headers, body} = await proxy.forward(request)
+    const path = request.method === 'PUT' && /^\/api(\/parameters\/shovel\/.*)/.exec(request.url ?? '')?.[1]
+    if (path) await vi.waitUntil(async () => (await callApi(broker, 'GET', path)).status === 404, {timeout: 30_000})
+    response.writeHead(status, headers).end(body)
+  })

@@ -56,6 +56,7 @@ export class TemporaryRoute {
   /** The virtual host of each temporary exchange, by name. */
   readonly #declaredExchanges = new Map<string, string>()
   #step = 0
+  #isStopped = false
   #timer: NodeJS.Timeout | undefined
   #renewal: Promise<boolean> | undefined
   readonly #declaredQueues = new Set<string>()
@@ -142,13 +143,15 @@ export class TemporaryRoute {
   async #replaceStep(): Promise<boolean> {
     const existing = await exchanges.listNamesByPrefix(this.#client, this.#source.vhost, this.name)
     if (existing.length === 0) return false
-    await this.addExchange('fanout', {suffix: `step-${++this.#step}`, isInSource: true})
-    for (const name of existing.filter(isStep)) await this.#deleteExchange(name)
+    // `close` waits for a renewal, and deletes the steps itself.
+    if (!this.#isStopped) await this.addExchange('fanout', {suffix: `step-${++this.#step}`, isInSource: true})
+    if (!this.#isStopped) for (const name of existing.filter(isStep)) await this.#deleteExchange(name)
     return true
   }
 
   /** Lets the claim expire, so that the next move recovers whatever the route leaves behind. */
   async stopRenewal(): Promise<void> {
+    this.#isStopped = true
     clearInterval(this.#timer)
     await this.#renewal?.catch(ignoreError(ToolError))
   }
