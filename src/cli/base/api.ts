@@ -126,6 +126,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     this.flags = {...this.flags, vhost, node: node?.name, timeout}
     this.connection.settings = {...this.connection.settings, isDryRun: this.isDryRun}
     this.connection.open(this.context, timeout, this.limits)
+    if (this.statics.effect === 'write' && this.statics.flags?.vhost && !this.isDryRun) this.client.expectWrite(vhost)
     if (!this.connection.isShared) this.reportInterruption()
     // A dry run of RabbitMQ's CLI tools does not contact the node.
     const isOffline = this.isDryRun && this.invocation.tool.isCompatibilityMode

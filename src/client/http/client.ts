@@ -230,6 +230,11 @@ export class HttpClient {
     return this.#overrides.access?.findLogin(this, vhosts)
   }
 
+  /** Announces a write in a virtual host, so that the probe for a slash in its name shares a round trip with the next read. */
+  expectWrite(vhost: string): void {
+    this.#failover.current.probesAhead ||= vhost.includes('/')
+  }
+
   warn(warning: string): void {
     this.#failover.hooks.onWarning?.(warning)
   }

@@ -98,6 +98,8 @@ export class Endpoint {
   readonly #prefix: string
   hasResponded = false
   isLavinMq = false
+  /** Whether the next GET takes the probe for `%2F` along, so that a later write need not wait for it. */
+  probesAhead = false
   /** The shortest time from sending a request to the start of its response. */
   latencyMs = Number.POSITIVE_INFINITY
   /** How far the `Date` of the last response was ahead of this machine's clock. */
@@ -167,7 +169,10 @@ export class Endpoint {
         this.#sendOnce(request, getBudget(), credentials)
       )
     }
-    const attempt = await this.#sendOnce(request, budget, credentials)
+    // A failure of this probe is ignored, because the request that depends on it repeats it.
+    const earlyProbe = this.probesAhead && this.probePath({...request, path: '%2F'}, budget, credentials)
+    this.probesAhead = false
+    const [attempt] = await Promise.all([this.#sendOnce(request, budget, credentials), earlyProbe])
     if (!attempt.response || attempt.response.isDirect) return attempt
     return (await this.probePath(request, getBudget(), credentials)) ?? attempt
   }
