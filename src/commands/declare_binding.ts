@@ -1,6 +1,7 @@
 import {ActionCommand} from '../cli/base/action.js'
 import {bindingArgs, bindingFlags, describeBinding, parseBinding} from '../cli/flags/bindings.js'
 import * as bindings from '../client/api/bindings/index.js'
+import {prefetch} from '../lib/parallel.js'
 import {createWithoutImport} from '../operations/state/topic_bindings.js'
 
 export default class DeclareBinding extends ActionCommand<typeof DeclareBinding> {
@@ -23,8 +24,9 @@ export default class DeclareBinding extends ActionCommand<typeof DeclareBinding>
 
   protected override async perform() {
     const binding = await parseBinding(this.args, this.flags)
+    const existing = prefetch(bindings.listBetween(this.client, binding))
     await bindings.assertSourceAndDestinationExist(this.client, binding)
-    const isNew = !(await bindings.listBetween(this.client, binding)).some((each) => bindings.isSame(each, binding))
+    const isNew = !(await existing).some((each) => bindings.isSame(each, binding))
     if (isNew) await createWithoutImport(this.client, binding)
     return isNew ? 'The binding was created' : 'The binding already exists'
   }

@@ -1,6 +1,8 @@
+import {setTimeout} from 'node:timers/promises'
 import {beforeEach, describe, expect, it} from 'vitest'
 import {useFakeClock} from '../helpers/clock.js'
 import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
+import {notFound} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 let broker: FakeBroker
@@ -48,6 +50,11 @@ describe('declare_binding', () => {
       stdout: '',
       stderr: "Error: there is no queue 'other' in vhost '/'.\n",
     })
+  })
+
+  it('names the exchange if both ends are missing, although the queue is reported first', async () => {
+    broker.on(/^GET \/exchanges/, () => setTimeout<[number, object]>(20, [404, notFound]))
+    expect((await run('declare_binding', 'nosuch', 'other')).stderr).toContain("there is no exchange 'nosuch'")
   })
 
   it('exits with 77 if the broker refuses access', async () => {

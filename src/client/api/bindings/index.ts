@@ -1,5 +1,6 @@
 import {ignoreStatus, NoSuchObject} from '../../../lib/errors.js'
 import {isSameJson} from '../../../lib/json.js'
+import {prefetch} from '../../../lib/parallel.js'
 import {listBindingFeatures} from '../../../model/required_features.js'
 import {bindingFields} from '../../../model/routing.js'
 import type {Binding} from '../../../model/topology.js'
@@ -100,7 +101,7 @@ export async function listAttached(
 }
 
 /** Lists the bindings between two objects: `GET /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`. */
-export const listBetween = (client: HttpClient, binding: SourceAndDestination) =>
+export const listBetween = async (client: HttpClient, binding: SourceAndDestination) =>
   client.list<Binding>(toBindingPath(binding), {}, {properties_key: 'string'})
 
 /**
@@ -114,12 +115,10 @@ export async function assertSourceAndDestinationExist(
 ): Promise<void> {
   const notFoundError = (kind: string, name: string) =>
     new NoSuchObject(`there is no ${kind} '${name}' in vhost '${vhost}'.`, 'dataError')
+  const findDestination = type === 'queue' ? queues.exists : exchanges.find
+  const destinationExists = prefetch<unknown>(findDestination(client, vhost, destination))
   if (!(await exchanges.find(client, vhost, source))) throw notFoundError('exchange', source)
-  const destinationExists =
-    type === 'queue'
-      ? await queues.exists(client, vhost, destination)
-      : await exchanges.find(client, vhost, destination)
-  if (!destinationExists) throw notFoundError(type, destination)
+  if (!(await destinationExists)) throw notFoundError(type, destination)
 }
 
 /**
