@@ -116,19 +116,21 @@ describe('add_super_stream', () => {
   })
 
   it('changes nothing if an exchange has the name', async () => {
-    mockOverview()
-    management().get(exchange).query(columns).reply(200, {})
+    const broker = new FakeBroker()
+    broker.addExchange('ss', 'direct')
+    broker.addQueue('ss-0')
     expect(await run('-q', ...argv)).toEqual({
       exitCode: 70,
       stdout: '',
       stderr: 'Error:\n{:reference_already_exists, ~c"there is already an exchange named ss"}\n',
     })
+    expect(broker.writes).toEqual([])
   })
 
   it('changes nothing if a queue has the name of a partition', async () => {
     mockOverview()
     mockAbsent('0')
-    management().get(queue('1')).query(columns).reply(200, {})
+    for (const key of ['1', '2']) management().get(queue(key)).query(columns).reply(200, {})
     expect(await run('-q', ...argv)).toEqual({
       exitCode: 70,
       stdout: '',
@@ -138,7 +140,8 @@ describe('add_super_stream', () => {
 
   it('fails for an unknown virtual host', async () => {
     mockOverview()
-    management().get(exchange).query(columns).reply(404, notFound)
+    for (const path of [exchange, ...['0', '1', '2'].map(queue)])
+      management().get(path).query(columns).reply(404, notFound)
     management().get('/api/vhosts/%2F').query({disable_stats: 'true'}).reply(404, notFound)
     mockWhoami(['administrator'])
     expect(await run('-q', ...argv)).toMatchObject({exitCode: 70, stderr: "Error:\nVirtual host '/' does not exist\n"})

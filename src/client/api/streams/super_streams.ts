@@ -1,4 +1,5 @@
 import {HttpError, ToolError} from '../../../lib/errors.js'
+import {mapConcurrently, prefetch} from '../../../lib/parallel.js'
 import {supports} from '../../../model/capabilities.js'
 import {listQueueFeatures} from '../../../model/required_features.js'
 import type {Binding, Exchange} from '../../../model/topology.js'
@@ -55,11 +56,13 @@ export async function create(
   const streamPaths = partitions.map((partition) => path`/queues/${vhost}/${partition.name}`)
   const alreadyExistsError = (description: string) =>
     new SuperStreamRefused('reference_already_exists', `there is already ${description}`, useLegacyQuotes)
-  if (await objectExists(client, exchangePath)) throw alreadyExistsError(`an exchange named ${name}`)
   // The check of the exchange passes for an unknown virtual host, because the exchange does not exist either.
-  await vhosts.assertExists(client, vhost)
-  for (const [i, stream] of streamPaths.entries())
-    if (await objectExists(client, stream)) throw alreadyExistsError(`a queue named ${partitions[i]?.name}`)
+  const vhostCheck = prefetch(vhosts.assertExists(client, vhost))
+  const streamsExist = prefetch(mapConcurrently(streamPaths, (stream) => objectExists(client, stream)))
+  if (await objectExists(client, exchangePath)) throw alreadyExistsError(`an exchange named ${name}`)
+  await vhostCheck
+  const taken = partitions[(await streamsExist).indexOf(true)]
+  if (taken) throw alreadyExistsError(`a queue named ${taken.name}`)
   const createdPaths: string[] = []
   const declare = async (objectPath: string, body: object) => {
     const outcomeIfLost = async () => ((await objectExists(client, objectPath)) ? 'done' : 'undone')
@@ -67,11 +70,12 @@ export async function create(
   }
   try {
     await declare(exchangePath, {type: 'direct', durable: true, arguments: {'x-super-stream': true}})
+    // Concurrent declarations would not see each other when the broker checks `max-queues` and balances the leaders.
     for (const stream of streamPaths) await declare(stream, {durable: true, arguments: args})
-    for (const [i, {name: stream, binding_key}] of partitions.entries()) {
+    await mapConcurrently(partitions.entries(), async ([i, {name: stream, binding_key}]) => {
       const binding = {routing_key: binding_key, arguments: {[partitionOrderArgument]: i}}
       await client.post(path`/bindings/${vhost}/e/${name}/q/${stream}`, binding, {outcomeIfLost: 'undone'})
-    }
+    })
   } catch (error) {
     await deleteCreated(client, createdPaths, error)
     throw error
@@ -108,20 +112,20 @@ export async function remove(client: HttpClient, vhost: string, name: string): P
   const queues = bindings.flatMap((binding) => (binding.destination_type === 'queue' ? [binding.destination] : []))
   await client.delete(exchangePath)
   const failures: string[] = []
-  for (const queue of new Set(queues)) {
+  await mapConcurrently(new Set(queues), async (queue) => {
     const streamPath = path`/queues/${vhost}/${queue}`
     try {
       const {type} = await client.get<{type: string}>(streamPath, {columns: 'type'})
-      if (type !== 'stream') continue
+      if (type !== 'stream') return
       assertNoNewline(queue)
       await client.delete(streamPath, {outcomeIfLost: () => checkDeletionOutcome(client, vhost, queue)})
     } catch (error) {
       if (!HttpError.is(error, 404)) failures.push(`'${queue}' (${(error as Error).message})`)
     }
-  }
+  })
   if (failures.length === 0) return true
   throw new ToolError(
-    `the exchange of the super stream was deleted, but these streams were not: ${failures.join('; ')}`,
+    `the exchange of the super stream was deleted, but these streams were not: ${failures.sort().join('; ')}`,
     'partial',
   )
 }
