@@ -6,6 +6,7 @@ import * as queues from '../../client/api/queues/index.js'
 import {assertAvailable} from '../../client/api/queues/unavailable.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {ToolError} from '../../lib/errors.js'
+import {prefetch} from '../../lib/parallel.js'
 import {describeRisk} from '../../model/risks/risk.js'
 import {toMap} from '../definitions/kinds/values.js'
 import {loadVhost} from '../state/load.js'
@@ -35,9 +36,10 @@ export const shovel: LinkKind = {
   },
 
   async check(client, link, liveValue) {
-    for (const side of ['src', 'dest'] as const) await assertUsable(client, toEnd(link, side), side)
-    await assertNoLoop(client, link)
-    const {risks, receivers} = await findDestinationRisks(loadVhost.bind(null, client), link)
+    const endChecks = (['src', 'dest'] as const).map((side) => assertUsable(client, toEnd(link, side), side))
+    const destination = prefetch(findDestinationRisks(loadVhost.bind(null, client), link))
+    for (const check of [...endChecks, assertNoLoop(client, link)].map(prefetch)) await check
+    const {risks, receivers} = await destination
     await assertAvailable(client, toEnd(link, 'dest').localVhost ?? link.vhost, receivers)
     const [risk] = [...risks, ...findBufferRisks({...link, value: liveValue ?? null})]
     return risk && describeRisk(risk)
