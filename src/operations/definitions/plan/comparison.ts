@@ -8,7 +8,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {findNullEntry, withNullsAsText} from '../../../client/table_values.js'
 import {countBy, groupValues} from '../../../lib/collections.js'
 import {ConfigError, ignoreStatus} from '../../../lib/errors.js'
-import {isSameJson} from '../../../lib/json.js'
+import {isSameJson, type JsonObject} from '../../../lib/json.js'
 import {mapConcurrently} from '../../../lib/parallel.js'
 import type {BehaviourChange} from '../../../model/behaviour/change.js'
 import {isNewerSetting} from '../../../model/queue_arguments.js'
@@ -52,6 +52,8 @@ import {findUnusableQueues} from './unusable_queues.js'
 interface ComparisonOptions extends PruneOptions, AnalysisOptions {
   /** Selects the objects to compare (`--only`). Default: all. */
   filter?: ItemFilter
+  /** See `fetchLiveState`. */
+  knownVhosts?: JsonObject[]
   isExcluded?: (change: Change) => boolean
   /** The queues and exchanges whose interrupted replacements the plan should finish. Default: those of the desired state. */
   selection?: RunSelection
@@ -212,7 +214,7 @@ const selectListedItems = ({present, absent}: DesiredState, filter: ItemFilter):
 async function fetchPlan(
   client: HttpClient,
   desired: DesiredState,
-  options: PruneOptions,
+  {knownVhosts, ...options}: ComparisonOptions,
   filter: ItemFilter,
   states?: readonly VhostState[],
 ) {
@@ -232,7 +234,7 @@ async function fetchPlan(
     ...listedItems.flatMap(({kind, item}) => listRestrictedExchanges(kind, item)),
   ]
   const [live, caller, nodeVersions] = await Promise.all([
-    fetchLiveState(client, {vhosts: [...desired.vhosts], kinds: listedKinds, items, states}),
+    fetchLiveState(client, {vhosts: [...desired.vhosts], kinds: listedKinds, items, states, knownVhosts}),
     session.whoami(client),
     versions.list(client),
   ])

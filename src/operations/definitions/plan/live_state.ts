@@ -46,6 +46,8 @@ interface Scope {
   items?: readonly DefinitionItem[]
   /** The states of all `vhosts`, if the caller has just loaded them. Their queues and policies are not read again. */
   states?: readonly VhostState[] | undefined
+  /** The items of all `vhosts`, if the caller has just found them and needs only their names. They are not read again. */
+  knownVhosts?: JsonObject[] | undefined
 }
 
 /**
@@ -63,7 +65,8 @@ export async function fetchLiveState(client: HttpClient, scope: Scope): Promise<
   const selectItems = (kind: Kind) => items.filter((each) => each.kind === kind).map(({item}) => item)
   const vhostNames = scope.vhosts && [...scope.vhosts, ...selectItems(vhost).map(({name}) => String(name))]
   const hasAllVhosts = !vhostNames || listedKinds.has(vhost)
-  const liveVhosts = await (hasAllVhosts ? vhost.list(client, []) : fetchVhostItems(client, vhostNames))
+  const liveVhosts =
+    scope.knownVhosts ?? (await (hasAllVhosts ? vhost.list(client, []) : fetchVhostItems(client, vhostNames)))
   const vhosts = liveVhosts.map(({name}) => String(name)).filter((name) => scope.vhosts?.includes(name) ?? true)
   const isWholeCluster =
     hasAllVhosts &&

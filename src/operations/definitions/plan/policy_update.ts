@@ -51,7 +51,8 @@ export async function planPolicyUpdate(
     ...findTypos(kind, {definition: set}),
   ]
   const desired = toSingleItemState(kind, {...live, ...fields, definition}, notes)
-  const comparison = await compareWithBroker(client, desired, {...options, filter: new ItemFilter([kind.plural])})
+  const scope = {filter: new ItemFilter([kind.plural]), knownVhosts: [{name: update.vhost}]}
+  const comparison = await compareWithBroker(client, desired, {...options, ...scope})
   // The plan has read the policy again, and would revert a change made between the two reads.
   if (comparison.plan.changes.some((change) => !isSameJson(change.live, live)))
     throw new NothingChanged(`${kind.name} '${name}' is being changed concurrently. Run the command again.`)
