@@ -6,6 +6,8 @@ import {restrictAccess} from '../cli/runners/batch/conflicts.js'
 import {type BatchJob, prepareJobs, readBatch} from '../cli/runners/batch/jobs.js'
 import {BatchPrinter, summarizeFailures, toJobRow} from '../cli/runners/batch/results.js'
 import {runAll} from '../cli/runners/batch/schedule.js'
+import * as limits from '../client/api/limits.js'
+import type {Facts} from '../client/http/cache.js'
 import {exitCodes, LoginRefused} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
 
@@ -72,17 +74,28 @@ export default class Batch extends ApiCommand<typeof Batch> {
     const {shutdown, signal} = this.context
     let hasFailed = false
     const mayStart = () => !signal.aborted && !this.client.login.isRefused && (flags['keep-going'] || !hasFailed)
+    const queueLimits = new Map<string, Promise<boolean>>()
+    const mayLimitQueues = (vhost: string) => queueLimits.getOrInsertComputed(vhost, () => this.#mayLimitQueues(vhost))
+    let facts: Facts | undefined
     const runJob = async (job: BatchJob) => {
-      await job.run()
+      // Any line but a declaration may change the user, the limits or the nodes.
+      facts = job.access.group === 'declarations' ? (facts ?? new Map()) : undefined
+      if (!facts) queueLimits.clear()
+      await job.run(facts)
       hasFailed ||= job.exitCode !== exitCodes.success
       if (isText) printer.flushSoon()
     }
     await shutdown.withReport(
-      () => runAll(jobs, {parallel: flags.parallel, mayStart}, runJob),
+      () => runAll(jobs, {parallel: flags.parallel, mayStart, mayLimitQueues}, runJob),
       () => this.#report(printer),
     )
     const failure = summarizeFailures(jobs)
     if (failure) throw this.client.login.isRefused ? new LoginRefused(failure.message) : failure
+  }
+
+  async #mayLimitQueues(vhost: string): Promise<boolean> {
+    const values = await limits.getForVhost(this.connection.withNewDeadline(this.io), vhost).catch(() => null)
+    return values === null || Number(values?.['max-queues'] ?? -1) >= 0
   }
 
   async #report(printer: BatchPrinter): Promise<void> {

@@ -5,7 +5,8 @@ import {setTimeout} from 'node:timers/promises'
 
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {management} from '../helpers/management.js'
+import {FakeBroker} from '../helpers/fake_broker.js'
+import {management, notFound} from '../helpers/management.js'
 import {run, runAs, withStreams} from '../helpers/run.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'batch-'))
@@ -271,5 +272,36 @@ describe('the order of a batch', () => {
       })
     await batch([grantLine('new'), 'clear_permissions old'], ...options)
     expect(isCleared).toBe(expected)
+  })
+})
+
+describe('the declarations of a batch', () => {
+  const declareQueues = (...names: string[]) => names.map((name) => `declare_queue ${name}`)
+
+  it.each([
+    ['declare_exchange events', 1],
+    ['set_global_parameter region 1', 2],
+  ])('with %s between them, read the user, the versions and the limits %i times', async (line, count) => {
+    const broker = new FakeBroker()
+    expect(await batch([...declareQueues('a', 'b'), line, ...declareQueues('c', 'd')])).toMatchObject({exitCode: 0})
+    for (const path of ['whoami', 'overview', 'nodes', 'vhost-limits'])
+      expect(broker.requests.filter((request) => request === `GET /${path}`)).toHaveLength(count)
+  })
+
+  it.each([
+    ['max-queues', [200, [{vhost: '/', value: {'max-queues': 5}}]], ['a', 'b']],
+    ['unreadable limits', [500, {}], ['a', 'b']],
+    ['another limit', [200, [{vhost: '/', value: {'max-connections': 5}}]], ['b', 'a']],
+  ] as const)('in a virtual host with %s, wait for a slow line or overtake it', async (_, [status, body], order) => {
+    const broker = new FakeBroker()
+    const secondQueue = Promise.withResolvers<void>()
+    broker.on(/^GET \/vhost-limits/, () => [status, body])
+    broker.on(/^PUT \/queues\/b$/, () => secondQueue.resolve())
+    broker.once(/^GET \/queues\/a$/, async (): Promise<[number, object]> => {
+      await (order[0] === 'b' ? secondQueue.promise : setTimeout(100))
+      return [404, notFound]
+    })
+    expect(await batch(declareQueues('a', 'b'))).toMatchObject({exitCode: 0})
+    expect([...broker.queues.keys()]).toEqual(order)
   })
 })

@@ -22,10 +22,12 @@ beforeAll(async () => {
   return () => fixture.stop()
 })
 
-const run = (args: string[], url = fixture.broker.url) => runRmqctl({...fixture.broker, url}, args, asRmqctl)
+const run = (args: string[]) => runRmqctl(fixture.broker, args, asRmqctl)
 
-async function measure(line: string) {
-  const {result, roundTrips, requests} = await measureRoundTrips(fixture.broker.url, (url) => run(line.split(' '), url))
+async function measure(line: string, stdin = '') {
+  const {result, roundTrips, requests} = await measureRoundTrips(fixture.broker.url, (url) =>
+    runRmqctl({...fixture.broker, url}, line.split(' '), {...asRmqctl, stdin}),
+  )
   expect(result.exitCode, result.stderr).toBe(0)
   return {stdout: result.stdout, roundTrips, trace: requests.map(({line}) => line.slice(0, 100)).join('\n')}
 }
@@ -46,8 +48,21 @@ const targets: [line: string, roundTrips: number][] = [
   ['list_vhosts', 1],
   ['list_queues -p shop', 1],
   ['check_queue -p shop orders messages=10', isAtLeast('3.13.1') ? 2 : 4],
-  ['declare_queue -p shop new', 5],
+  // Before 3.13, only a listing proves that a queue is missing.
+  ['declare_queue -p shop new', isAtLeast('3.13') ? 4 : 5],
+  ['declare_binding -p shop amq.direct new', 2],
+  ['publish_message -p shop --routing-key new hello', 1],
+  ['purge_queue -p shop new', 2],
+  ['declare_shovel -p shop carry --src-queue busy --dest-queue new --dry-run', isAtLeast('3.13.1') ? 9 : 12],
   ['delete_queue -p shop new', isAtLeast('3.13.1') ? 2 : 4],
+  ['declare_queue new', isAtLeast('3.13') ? 4 : 5],
+  // A write in `/` needs the probe for encoded slashes, which has its own round trip unless there is a read before it.
+  ['publish_message --routing-key new hello', 2],
+  ['purge_queue new', 2],
+  ['delete_queue new', isAtLeast('3.13.1') ? 2 : 4],
+  ['update_policy -p shop limit --priority 1', 13],
+  ['streams add_super_stream -p tenant2 log --partitions 3', 8],
+  ['streams delete_super_stream -p tenant2 log', 6],
   ['add_vhost new', 5],
   ['add_user new s3cret', 4],
   ['set_user_tags new monitoring', 4],
@@ -64,6 +79,16 @@ const targets: [line: string, roundTrips: number][] = [
 
 it.each(targets)('%s takes at most %d round trips', async (line, target) => {
   const {roundTrips, trace} = await measure(line.replace('{port}', `${fixture.broker.amqpPort}`))
+  expect(roundTrips, trace).toBeLessThanOrEqual(target)
+})
+
+it.each([
+  ['declare_queue', isAtLeast('3.13') ? 7 : 9],
+  // Only three requests are sent before the login is known to work.
+  ['declare_binding amq.direct', 5],
+])('a batch of 16 %s takes at most %d round trips', async (command, target) => {
+  const lines = Array.from({length: 16}, (_, index) => `${command} batch${index}\n`)
+  const {roundTrips, trace} = await measure('batch -p tenant3 -', lines.join(''))
   expect(roundTrips, trace).toBeLessThanOrEqual(target)
 })
 

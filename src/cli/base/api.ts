@@ -125,7 +125,9 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     const {vhost, node, timeout = this.statics.defaultTimeout} = this.connection.settings
     this.flags = {...this.flags, vhost, node: node?.name, timeout}
     this.connection.settings = {...this.connection.settings, isDryRun: this.isDryRun}
-    this.connection.open(this.context, timeout, this.limits)
+    // A line with a timeout of its own must not wait for the request of another line, nor make it fail.
+    const facts = this.invocation.options.has('timeout') ? undefined : this.scope.facts
+    this.connection.open(this.context, timeout, this.limits, facts)
     if (this.statics.effect === 'write' && this.statics.flags?.vhost && !this.isDryRun) this.client.expectWrite(vhost)
     if (!this.connection.isShared) this.reportInterruption()
     // A dry run of RabbitMQ's CLI tools does not contact the node.

@@ -1,3 +1,4 @@
+import type {Facts} from '../../client/http/cache.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {ConnectionLimits} from '../../client/http/options.js'
 import {formatRetryAdvice, summarizeChanges} from '../../client/http/unknown_outcomes.js'
@@ -53,13 +54,14 @@ export class Connection {
    *
    * @param timeout in seconds; 0 and `undefined` mean no deadline
    * @param limits if any is set, the client does not reuse the sockets of an enclosing command
+   * @param facts see `HttpClient.withOptions`
    */
-  open(context: Context, timeout: number | undefined, limits: Partial<ConnectionLimits>): void {
+  open(context: Context, timeout: number | undefined, limits: Partial<ConnectionLimits>, facts?: Facts): void {
     const {timeout: _, ...withoutTimeout} = this.settings
     const settings = timeout ? {...withoutTimeout, timeout} : withoutTimeout
     this.client =
       this.#sharedClient && Object.keys(limits).length === 0
-        ? this.#sharedClient.withOptions({...settings, hooks: createHooks(context.io, settings)})
+        ? this.#sharedClient.withOptions({...settings, hooks: createHooks(context.io, settings)}, facts)
         : connect(context, settings, limits)
   }
 

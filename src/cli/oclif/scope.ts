@@ -1,5 +1,6 @@
 import type {Command} from '@oclif/core/command'
 import type {Config} from '@oclif/core/config'
+import type {Facts} from '../../client/http/cache.js'
 import type {ConnectionFlags} from '../../config/layers.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {type Context, createContext} from '../../output/context.js'
@@ -20,6 +21,8 @@ export interface Scope {
   parent?: Connection | undefined
   /** For a line of a batch: the connection flags of `batch` itself, parsed and as words of argv. */
   inherited?: {flags: ConnectionFlags; args: string[]}
+  /** For a line of a batch: what other lines have read about the user and the cluster, and cannot have changed since. */
+  facts?: Facts | undefined
   /** A connection that the caller has prepared, so that the command does not resolve the settings itself. */
   connection?: Connection
   /** Set by `await`, which repeats a check until it has passed for its `stableSeconds`. */

@@ -4,6 +4,9 @@
  * many ways to track. For example, one line may grant the permission that the next needs to delete a queue.
  */
 
+import {lastValue} from '../../parser/invocation.js'
+import type {Options} from '../../parser/tokenize.js'
+
 /** The broker objects that one line changes or depends on. */
 export interface LineAccess {
   /** The category of objects, such as `users`, or `reads` for lists and checks. A line without one runs alone. */
@@ -13,10 +16,12 @@ export interface LineAccess {
   dependencies: readonly string[]
   /** Whether the line may remove an object, a permission or messages. */
   isRemoval?: boolean
+  /** The virtual host in which the line may create a queue. */
+  queueVhost?: string
 }
 
-/** `name` is the first argument of the line. */
-type Rule = (vhost: string, name: string | undefined) => LineAccess
+/** `name` is the first argument of the line, and `values` are the others. */
+type Rule = (vhost: string, name: string | undefined, values: readonly string[], options: Options) => LineAccess
 
 const key = (...parts: readonly (string | undefined)[]) => JSON.stringify(parts)
 const changeOf = (group: string, object: string): LineAccess => ({group, changes: [object], dependencies: []})
@@ -37,6 +42,18 @@ const deletedVhost: Rule = (_, name) => changeOf('deleted vhosts', key(name))
 const policies: Rule = (vhost) => changeOf('policies', key(vhost))
 const queue: Rule = (vhost, name) => changeOf('queues', key(vhost, name))
 const globalParameter: Rule = (_, name) => changeOf('global parameters', key(name))
+const declaredExchange: Rule = (vhost, name) => changeOf('declarations', key(vhost, name))
+const declaredQueue: Rule = (vhost, name) => ({...changeOf('declarations', key(vhost, name)), queueVhost: vhost})
+/**
+ * The order of bindings matters if one leads to an exchange, whose own bindings must exist before messages arrive, or
+ * if its key is a weight: a consistent hash exchange builds its ring in that order.
+ */
+const binding: Rule = (vhost, source, [destination], options) => {
+  const routingKey = lastValue(options, 'routing-key') ?? ''
+  const ends = [key(vhost, source), key(vhost, destination)]
+  const isOrdered = options.has('to-exchange') || /^\d+$/.test(routingKey)
+  return {group: 'declarations', changes: isOrdered ? ends : [key(...ends, routingKey)], dependencies: ends}
+}
 
 /** The write commands that may run in parallel. */
 const rules: Readonly<Record<string, Rule>> = {
@@ -63,6 +80,9 @@ const rules: Readonly<Record<string, Rule>> = {
   clear_policy: policies,
   set_operator_policy: policies,
   clear_operator_policy: policies,
+  declare_queue: declaredQueue,
+  declare_exchange: declaredExchange,
+  declare_binding: binding,
   delete_queue: queue,
   purge_queue: queue,
   set_global_parameter: globalParameter,
@@ -73,16 +93,17 @@ const rules: Readonly<Record<string, Rule>> = {
 export const unrestrictedAccess: LineAccess = {changes: [], dependencies: []}
 
 /** Returns the objects that a line of a batch changes or depends on. @param id the command's id, with its topic */
-export function getLineAccess(id: string, vhost: string, [name, ...values]: readonly string[]): LineAccess {
+export function getLineAccess(id: string, vhost: string, args: readonly string[], options: Options): LineAccess {
+  const [name, ...values] = args
   const rule = Object.hasOwn(rules, id) ? rules[id] : undefined
-  if (rule) return {...rule(vhost, name), isRemoval: mayRemove(id, values)}
+  if (rule) return {...rule(vhost, name, values, options), isRemoval: mayRemove(id, values)}
   return /^(diagnostics:)?(list|check)_/.test(id) ? {...unrestrictedAccess, group: 'reads'} : unrestrictedAccess
 }
 
 /** The exceptions let provisioning run in parallel. Even `set_policy` counts, since a length limit drops messages. */
 function mayRemove(id: string, values: readonly string[]): boolean {
   if (id === 'set_permissions') return values.every((pattern) => pattern === '' || pattern === '^$')
-  return !id.startsWith('add_')
+  return !/^(add|declare)_/.test(id)
 }
 
 /**

@@ -66,9 +66,9 @@ export class BatchJob {
   }
 
   /** Runs the command. A signal lets the change of a named object finish; other commands react as outside a batch. */
-  async run(): Promise<void> {
+  async run(facts: Scope['facts']): Promise<void> {
     this.#hasStarted = true
-    const scope = {...this.#scope, context: this.capture.context}
+    const scope = {...this.#scope, facts, context: this.capture.context}
     const {invocation, context} = scope
     const start = async () =>
       invocation.options.has('help') ? printHelp(context.io, invocation) : createCommand(scope).start()
@@ -103,7 +103,7 @@ async function prepareJob({number, argv}: BatchLine, batch: BatchContext): Promi
   const vhost = lastValue(invocation.options, 'vhost') ?? parent.settings.vhost
   // With --match or --where, the objects that it will change are not known yet.
   const isNamed = !selectsObjects(Class, invocation.options)
-  const access = isNamed ? getLineAccess(id, vhost, invocation.args) : unrestrictedAccess
+  const access = isNamed ? getLineAccess(id, vhost, invocation.args, invocation.options) : unrestrictedAccess
   const scope = {invocation, context, parent, inherited}
   if (invocation.options.has('help')) return new BatchJob(number, access, false, scope)
   const usesBroker = Class.prototype instanceof ApiCommand || Class.wrapsCommand

@@ -68,7 +68,7 @@ describe('the lines of a batch', () => {
 })
 
 describe('two commands of a batch', () => {
-  const claims = ([id = '', vhost = '/', ...argv]: readonly string[]) => getLineAccess(id, vhost, argv)
+  const claims = ([id = '', vhost = '/', ...argv]: readonly string[]) => getLineAccess(id, vhost, argv, new Map())
 
   for (const [one, other, ordered] of [
     [['add_user', '/', 'a'], ['add_user', '/', 'b'], false],
@@ -109,6 +109,32 @@ describe('two commands of a batch', () => {
 })
 
 it.each([
+  ['declare_queue a', 'declare_queue b', false],
+  ['declare_queue a', 'declare_queue a', true],
+  ['declare_queue a', 'declare_exchange x', false],
+  ['declare_queue a', 'delete_queue b', true],
+  ['declare_queue a', 'declare_shovel s', true],
+  ['declare_queue a', 'declare_binding x a', true],
+  ['declare_exchange x', 'declare_binding x a', true],
+  ['declare_queue b', 'declare_binding x a', false],
+  ['declare_binding x a --routing-key k', 'declare_binding x a --routing-key k', true],
+  ['declare_binding x a --routing-key k', 'declare_binding x a --routing-key l', false],
+  ['declare_binding x a --routing-key 1', 'declare_binding x b --routing-key 1', true],
+  ['declare_binding x a --routing-key k1', 'declare_binding x b --routing-key k1', false],
+  ['declare_binding x a', 'declare_binding y x --to-exchange', true],
+  ['declare_binding x a', 'declare_binding y z --to-exchange', false],
+])('the lines %s and %s keep their order: %s', (one, other, expected) => {
+  const toAccess = (line: string) => {
+    const [words = '', option] = line.split(' --')
+    const [id = '', ...args] = words.split(' ')
+    const [name, value] = option?.split(' ') ?? []
+    return getLineAccess(id, '/', args, new Map(name ? [[name, value ? [value] : true]] : []))
+  }
+  expect(isConflicting(toAccess(one), toAccess(other))).toBe(expected)
+})
+
+it.each([
+  ['declare_queue new', false, false],
   ['set_user_tags old', false, true],
   ['set_policy limit ^a {}', false, true],
   ['set_permissions old ^$ ^$ ^$', false, true],
@@ -118,7 +144,7 @@ it.each([
   ['change_password guest s3cret', true, true],
 ])('the line %s, with --keep-going=%s, runs alone: %s', (line, keepsGoing, expected) => {
   const [id = '', ...args] = line.split(' ')
-  const {group} = restrictAccess(getLineAccess(id, '/', args), {username: 'guest', keepsGoing})
+  const {group} = restrictAccess(getLineAccess(id, '/', args, new Map()), {username: 'guest', keepsGoing})
   expect(group === undefined).toBe(expected)
 })
 
