@@ -7,7 +7,7 @@ import {type BatchJob, prepareJobs, readBatch} from '../cli/runners/batch/jobs.j
 import {BatchPrinter, summarizeFailures, toJobRow} from '../cli/runners/batch/results.js'
 import {runAll} from '../cli/runners/batch/schedule.js'
 import * as limits from '../client/api/limits.js'
-import type {Facts} from '../client/http/cache.js'
+import type {Facts} from '../client/http/client.js'
 import {exitCodes, LoginRefused} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
 

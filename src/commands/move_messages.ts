@@ -111,12 +111,13 @@ export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> 
     const {vhost, 'to-vhost': toVhost = vhost} = this.flags
     const {source: name, destination: to} = this.args
     if (name === to && vhost === toVhost) throw new UsageError('the source and the destination are the same queue')
-    const source = await fetchMoveSource(this.client, {vhost, name}, this.flags['allow-data-loss'])
-    return runAfterEarlierMoves(this.client, source, async (earlierFailure) => {
-      const summary = await this.#move(source, {vhost: toVhost, name: to})
+    const source = fetchMoveSource(this.client, {vhost, name}, this.flags['allow-data-loss'])
+    const move = async (earlierFailure: ToolError | undefined) => {
+      const summary = await this.#move(await source, {vhost: toVhost, name: to})
       if (earlierFailure) throw new ToolError(`${summary}, but ${earlierFailure.message}`, 'partial')
       return summary
-    })
+    }
+    return runAfterEarlierMoves(this.client, {vhost, name}, move, source)
   }
 
   async #move(source: MoveSource, destinationRef: ResourceRef) {

@@ -7,6 +7,7 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {formatMovePreview} from '../cli/views/move_preview.js'
 import {createRemainderError, describeDoubts, formatRequeueResult} from '../cli/views/requeue.js'
 import {type Need, ownObjectNeeds, toNeed} from '../client/http/needs.js'
+import type {ToolError} from '../lib/errors.js'
 import {awaitInOrder} from '../lib/parallel.js'
 import {type Backlog, countBacklog} from '../operations/messages/move/backlog.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
@@ -90,11 +91,13 @@ export default class RequeueMessages extends MultiStepCommand<typeof RequeueMess
 
   protected override async work() {
     const {vhost, 'allow-data-loss': isLossAllowed} = this.flags
-    const source = await fetchMoveSource(this.client, {vhost, name: this.args.queue}, isLossAllowed)
-    await runAfterEarlierMoves(this.client, source, async (earlierFailure) => {
-      const remainderError = await this.#requeue(source)
+    const queue = {vhost, name: this.args.queue}
+    const source = fetchMoveSource(this.client, queue, isLossAllowed)
+    const requeue = async (earlierFailure: ToolError | undefined) => {
+      const remainderError = await this.#requeue(await source)
       if (earlierFailure ?? remainderError) throw earlierFailure ?? remainderError
-    })
+    }
+    await runAfterEarlierMoves(this.client, queue, requeue, source)
   }
 
   /** Returns an error if wanted messages remain in `source`, or if --header names a header that none has. */

@@ -150,9 +150,9 @@ export const checkTag: Check = async (client, {purpose, usesLocalUris, ...requir
  * administrator in the internal user database.
  */
 export async function canCheckPermissions(client: HttpClient, vhost: string): Promise<boolean> {
-  return (
-    session.isAdministrator(await session.whoami(client)) && (await permissions.findOwn(client, [vhost])) !== undefined
-  )
+  const user = await session.whoami(client)
+  if (!session.isAdministrator(user) || (await session.isExternal(client))) return false
+  return user.is_internal_user ?? (await permissions.findOwn(client, [vhost])) !== undefined
 }
 
 const checkPermissions: Check = async (

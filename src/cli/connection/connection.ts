@@ -1,5 +1,4 @@
-import type {Facts} from '../../client/http/cache.js'
-import type {HttpClient} from '../../client/http/client.js'
+import type {Facts, HttpClient} from '../../client/http/client.js'
 import type {ConnectionLimits} from '../../client/http/options.js'
 import {formatRetryAdvice, summarizeChanges} from '../../client/http/unknown_outcomes.js'
 import {connect, createHooks} from '../../config/connect.js'

@@ -1,6 +1,6 @@
 import type {Command} from '@oclif/core/command'
 import type {Config} from '@oclif/core/config'
-import type {Facts} from '../../client/http/cache.js'
+import type {Facts} from '../../client/http/client.js'
 import type {ConnectionFlags} from '../../config/layers.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {type Context, createContext} from '../../output/context.js'

@@ -3,7 +3,6 @@ import {parse, stringify} from '../../lib/json.js'
 import {omitLoginArgs} from '../../lib/login_args.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import type {Credentials} from './auth.js'
-import {cachePerClient, type Facts} from './cache.js'
 import type {ChangeTracker} from './changes.js'
 import type {RetryDelays} from './delays.js'
 import type {HttpRequest} from './endpoint.js'
@@ -47,6 +46,9 @@ export interface AccessOptions {
   maxWaitMs?: number
 }
 
+/** The results of `HttpClient.recall`, by key. */
+export type Facts = Map<unknown, Promise<unknown>>
+
 /** Sends a request, with other credentials than the client's if they are given. */
 export type SendAs<T> = (credentials?: Credentials) => Promise<T>
 
@@ -70,11 +72,6 @@ interface ClientOverrides extends SenderOptions, ReaderOptions, WriterOptions {
 const createStatisticsWait = ({waitsForStatistics}: SharedClientOptions) =>
   waitsForStatistics ? new StatisticsWait() : undefined
 
-const fetchServingNode = cachePerClient((client) => {
-  const query = {columns: 'node,rabbitmq_version', disable_stats: 'true'}
-  return client.get<ServingNode>('/overview', query, {rabbitmq_version: 'string'})
-})
-
 /**
  * A client for the management API of one cluster, authenticated as one user. Paths are relative to `/api`.
  *
@@ -87,7 +84,7 @@ const fetchServingNode = cachePerClient((client) => {
 export class HttpClient {
   /** The original client if this one comes from `withGuard` or `detach`, or else this one. */
   readonly unguarded: HttpClient
-  /** What `cachePerClient` has loaded about the user and the cluster. It is shared with `unguarded`. */
+  /** What `recall` has loaded about the user and the cluster. It is shared with `unguarded`. */
   readonly facts: Facts
   readonly #failover: Failover
   readonly #overrides: ClientOverrides
@@ -182,7 +179,17 @@ export class HttpClient {
 
   /** Fetches the name and RabbitMQ version of the serving node: `GET /api/overview`. Cached, unless the request fails. */
   getServingNode(): Promise<ServingNode> {
-    return fetchServingNode(this.unguarded)
+    const query = {columns: 'node,rabbitmq_version', disable_stats: 'true'}
+    return this.recall('servingNode', () =>
+      this.unguarded.get<ServingNode>('/overview', query, {rabbitmq_version: 'string'}),
+    )
+  }
+
+  /** Calls `load` once for all clients that share `facts`, and again after a failure. */
+  recall<T>(key: unknown, load: () => Promise<T>): Promise<T> {
+    const result = this.facts.getOrInsertComputed(key, load) as Promise<T>
+    result.catch(() => this.facts.delete(key))
+    return result
   }
 
   /** Runs `wait`, and shows "Waiting for `subject`" if that takes long. A function may return '' to hide the notice. */

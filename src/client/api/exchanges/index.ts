@@ -154,7 +154,7 @@ export async function remove(client: HttpClient, vhost: string, name: string, if
   await removeUnchecked(client, vhost, name, ifUnused)
 }
 
-/** Like `remove`, in one request, for an exchange that the command has declared or listed. */
+/** Like `remove`, for an exchange that the command has declared or listed: only `DELETE /api/exchanges/{vhost}/{name}`. */
 export async function removeUnchecked(
   client: HttpClient,
   vhost: string,

@@ -9,7 +9,7 @@ import {DryRunEnd} from '../../../client/http/guards.js'
 import {clock} from '../../../lib/clock.js'
 import {TimedOut, ToolError} from '../../../lib/errors.js'
 import {isObject} from '../../../lib/json.js'
-import {mapConcurrently} from '../../../lib/parallel.js'
+import {awaitInOrder, mapConcurrently} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {removeOrphanedQueue} from '../../state/orphaned_queue.js'
@@ -39,12 +39,14 @@ const backoffMs = (attempt: number) => randomInt(Math.min(250 * 2 ** attempt, 30
  * taken some.
  *
  * @param move performs the move. Its argument is set if an earlier move's messages could not be returned to `source`.
+ * @param precondition a check that is under way. Only the first look for other moves does not wait for it.
  * @throws CompetingMoveError (75) if other moves keep starting
  */
 export async function runAfterEarlierMoves<T>(
   client: HttpClient,
   source: ResourceRef,
   move: (earlierFailure: ToolError | undefined) => Promise<T>,
+  precondition?: Promise<unknown>,
 ): Promise<T> {
   const skipInDryRun = (error: unknown) => {
     if (!(error instanceof DryRunEnd)) throw error
@@ -55,7 +57,7 @@ export async function runAfterEarlierMoves<T>(
   }
   for (let attempt = 1; ; attempt++) {
     try {
-      return await move(await finishEarlierMoves(client, source).catch(skipInDryRun))
+      return await move(await finishEarlierMoves(client, source, precondition).catch(skipInDryRun))
     } catch (error) {
       if (!(error instanceof CompetingMoveError) || attempt === maxAttempts) throw error
       await clock.sleep(Math.min(backoffMs(attempt), client.remainingMs / 2))
@@ -80,8 +82,13 @@ export async function assertNoOtherMove(client: HttpClient, source: ResourceRef)
  *
  * @returns an error (3) if staged messages could not be returned. The caller's own move may make room for them.
  */
-async function finishEarlierMoves(client: HttpClient, source: ResourceRef): Promise<ToolError | undefined> {
-  const moveNames = await waitForMoves(client, source)
+async function finishEarlierMoves(
+  client: HttpClient,
+  source: ResourceRef,
+  precondition?: Promise<unknown>,
+): Promise<ToolError | undefined> {
+  const [, {moves}] = await awaitInOrder([precondition, findMoves(client, source)])
+  const moveNames = moves.length > 0 ? await waitForMoves(client, source) : []
   // Without its first exchange, a move starts no shovel, and nothing is routed into the rest.
   for (const name of moveNames) await ignoreNotFound(exchanges.remove(client, source.vhost, name))
   let failure: ToolError | undefined

@@ -149,7 +149,7 @@ class Requeue {
     return {result, requeued: new Map(), unmatched, unconfirmed: this.#unconfirmed}
   }
 
-  /** Returns the queues that raise no doubt or are confirmed, and warns of consumers that may not retry their messages. */
+  /** Returns the queues that raise no doubt or are confirmed. */
   async #approve(queues: readonly string[]): Promise<string[]> {
     const {confirm, isLossAllowed} = this.options
     const refused = this.#unconfirmed
@@ -162,9 +162,12 @@ class Requeue {
       refused.untrusted.push(...untrusted)
       refused.rekeyed.push(...rekeyed)
     }
-    const approved = open.filter(isOpen)
-    await checkDeliveries(this.client, this.options.source.vhost, planDeliveries(this.options.state.topology, approved))
-    return approved
+    return open.filter(isOpen)
+  }
+
+  async #checkDeliveries(queues: readonly string[]): Promise<void> {
+    const {source, state} = this.options
+    await checkDeliveries(this.client, source.vhost, planDeliveries(state.topology, queues))
   }
 
   async #warnOfDeniedConsumers(queues: readonly string[]): Promise<void> {
@@ -211,7 +214,11 @@ class Requeue {
   async #move(queues: readonly string[], selected?: number): Promise<RequeueResult> {
     const {client, options} = this
     const checks = await this.#checkOrigins(queues)
-    const approve = (found: readonly string[]) => this.#approve(found)
+    const approve = async (found: readonly string[]) => {
+      const approved = await this.#approve(found)
+      await this.#checkDeliveries(approved)
+      return approved
+    }
     const findKey = (queue: string) => {
       const choice = this.#chooseKey(queue)
       return typeof choice === 'object' ? choice.routingKey : undefined
@@ -219,7 +226,7 @@ class Requeue {
     const sorting = {selected, origins: this.#origins, approve, findKey}
     await options.pacer?.inspect(options.backlog.sampler)
     const route = new RequeueRoute(client, options.source, {...options, ...sorting})
-    await route.openTo(queues)
+    await route.openTo(queues, this.#checkDeliveries(queues))
     // The route checks the availability of the queues that it has messages for.
     const move = () => moveMessages(client, this.context.io, {...options, route, checks})
     const sorted = await withRouteCleanup(route, move).catch((error) => {

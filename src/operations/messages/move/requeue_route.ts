@@ -59,10 +59,10 @@ export class RequeueRoute extends StagedRoute {
    * @param queues the origins that were checked before the move
    * @throws ToolError as `openStaged` does
    */
-  async openTo(queues: readonly string[]): Promise<void> {
+  async openTo(queues: readonly string[], precondition: Promise<void>): Promise<void> {
     const originCount = Math.max(1, queues.length)
     const needs = {queueCount: 3 + originCount, possibleQueueCount: this.#countPossibleOrigins(queues) - originCount}
-    await this.openStaged({type: 'headers', alternate: 'unsorted', ...needs}, () =>
+    await this.openStaged({type: 'headers', alternate: 'unsorted', precondition, ...needs}, () =>
       awaitAll([
         this.#addUnsortedPath(),
         this.addReturnPath('unmatched'),

@@ -5,7 +5,7 @@ import {clock, sleepUntil} from '../../../lib/clock.js'
 import {awaitAll, awaitInOrder, mapConcurrently} from '../../../lib/parallel.js'
 import {canCheckPermissions, preflight} from '../../preflight.js'
 import {newQuorumQueueDelayMs, type ResourceRef} from '../../state/counts.js'
-import {assertMayDeliver, chooseLastingExchange} from '../lasting_exchange.js'
+import {assertMayDeliver, chooseLastingExchange, planDeliveries} from '../lasting_exchange.js'
 import {type HeaderFilter, listCombinations, toMatchArguments} from './header_filter.js'
 import {assertSurvivesNodeFailure} from './node_failures.js'
 import type {Pacer} from './pacer.js'
@@ -28,6 +28,8 @@ export interface Layout extends QueueNeeds {
   type: string
   /** The suffix, such as `unsorted`, of an alternate exchange for `SortingRoute.sortingExchange`. */
   alternate?: string
+  /** A check that is under way. Nothing is written unless it passes. */
+  precondition?: Promise<void>
 }
 
 /** A staging queue and its destination. */
@@ -76,10 +78,13 @@ export abstract class SortingRoute extends TemporaryRoute {
    * @throws ToolError (2) if an operator policy could make a staging queue lose messages, or if the source queue could
    *   not take back the messages that --header does not match; (69) if the staging queues exceed `max-queues`
    */
-  protected async openStaged({type, alternate, ...needs}: Layout, complete: () => Promise<unknown>): Promise<void> {
+  protected async openStaged(
+    {type, alternate, precondition, ...needs}: Layout,
+    complete: () => Promise<unknown>,
+  ): Promise<void> {
     const {filter} = this.#options
     const planning = planStagingQueues(this.#client, this.staging, this.#options, needs)
-    await this.#assertMessagesCanReturn(planning)
+    await this.#assertMessagesCanReturn(awaitInOrder([precondition, planning]))
     this.#declaration = await planning
     const properties = alternate === undefined ? {} : {alternateExchange: `${this.name}-${alternate}`}
     await this.open(async () => {
@@ -144,18 +149,20 @@ export abstract class SortingRoute extends TemporaryRoute {
   async #assertMessagesCanReturn(checks: Promise<unknown>): Promise<void> {
     const {source} = this.staging
     const {vhost} = this
-    const [, {name}] = await awaitInOrder([checks, chooseLastingExchange(this.#client, source)])
-    const permissions = [
-      {vhost, access: 'configure', name},
-      {vhost, access: 'read', name},
-      {vhost, access: 'write', name: source.name},
-      {vhost, access: 'read', name: this.name},
-      {vhost, access: 'write', name: `${toStagingPrefix(this.name)}-0`},
-    ] as const
-    const [canCheck] = await awaitInOrder([
-      canCheckPermissions(this.#client, vhost),
-      preflight(this.#client, {purpose: `stage messages, and bind '${source.name}' to '${name}'`, permissions}),
-    ])
+    const {state} = this.#options
+    const checkEntry = async () => {
+      const [planned] = state ? planDeliveries(state.topology, [source.name]) : []
+      const name = planned?.exchange ?? (await chooseLastingExchange(this.#client, source)).name
+      const permissions = [
+        {vhost, access: 'configure', name},
+        {vhost, access: 'read', name},
+        {vhost, access: 'write', name: source.name},
+        {vhost, access: 'read', name: this.name},
+        {vhost, access: 'write', name: `${toStagingPrefix(this.name)}-0`},
+      ] as const
+      await preflight(this.#client, {purpose: `stage messages, and bind '${source.name}' to '${name}'`, permissions})
+    }
+    const [, canCheck] = await awaitInOrder([checks, canCheckPermissions(this.#client, vhost), checkEntry()])
     if (!canCheck) await assertMayDeliver(this.#client, source)
   }
 }

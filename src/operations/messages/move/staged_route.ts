@@ -3,7 +3,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {repeatAfterDelay, runCheck} from '../../../client/http/revalidation.js'
 import {clock, sleepUntil} from '../../../lib/clock.js'
 import {ignoreError, ToolError} from '../../../lib/errors.js'
-import {awaitAll, mapConcurrently, prefetch} from '../../../lib/parallel.js'
+import {awaitAll, awaitInOrder, mapConcurrently, prefetch} from '../../../lib/parallel.js'
 import {pluralize} from '../../../lib/text.js'
 import type {ResourceRef} from '../../state/counts.js'
 import {assertMayDeliver} from '../lasting_exchange.js'
@@ -119,9 +119,9 @@ export class StagedRoute extends SortingRoute {
     this.#hasFailed = true
     this.#holdsMessagesBack = true
     const outcome = await runShovel().catch(explainOutage)
-    const results = [await this.sortStaged(signal).catch(explainStop)]
+    const {sorted, transfers} = await this.#sortAndCount(signal)
+    const results = [sorted]
     const failures: ToolError[] = []
-    const transfers = await this.#listTransfers(this.lanes)
     if (this.deliveryPacer) this.deliveryPacer.total += transfers.reduce((sum, {count}) => sum + count, 0)
     for (const transfer of transfers) {
       const {to, count} = transfer
@@ -147,7 +147,13 @@ export class StagedRoute extends SortingRoute {
     return {...outcome, wasDisrupted, isBlocked, isStarved}
   }
 
-  /** Runs between staging and delivery. `RequeueRoute` then sorts the messages whose origin was not known before. */
+  async #sortAndCount(signal: AbortSignal) {
+    const list = () => this.#listTransfers(this.lanes)
+    const [sorted, listed] = await awaitInOrder([this.sortStaged(signal).catch(explainStop), list()])
+    return {sorted, transfers: sorted ? await list() : listed}
+  }
+
+  /** Runs between staging and delivery. `RequeueRoute` then sorts the messages whose origin was not known before, if any. */
   protected async sortStaged(_signal: AbortSignal): Promise<TransferResult | undefined> {
     return undefined
   }

@@ -4,6 +4,7 @@ import {omitUndefined} from '../../../lib/json.js'
 import {prefetch} from '../../../lib/parallel.js'
 import {replicaFields} from '../../../model/queue.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
+import type {VhostState} from '../../../model/vhost_state.js'
 import {preflight, type Requirements} from '../../preflight.js'
 import {loadVhost} from '../../state/load.js'
 import {measureArrivalRisks} from '../../state/risks.js'
@@ -22,6 +23,8 @@ export interface StagingOptions {
   /** The number of messages known to match `filter`. The source must have room for the others to return. */
   selected?: number | undefined
   isLossAllowed: boolean
+  /** The whole virtual host, if the caller has loaded it. */
+  state?: VhostState
   /** Paces the chunks out of the source or, if it `isStaged`, those out of the staging queues. */
   pacer?: Pacer | undefined
 }

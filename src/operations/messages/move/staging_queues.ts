@@ -7,11 +7,11 @@ import type {Guard} from '../../../client/http/guards.js'
 import {runCheck, untilWritten} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
-import {awaitInOrder, mapConcurrently} from '../../../lib/parallel.js'
+import {awaitInOrder, mapConcurrently, prefetch} from '../../../lib/parallel.js'
 import {poll} from '../../../lib/poll.js'
 import {pluralize} from '../../../lib/text.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
-import {countReady, fetchDepth, fetchQuorumRefreshMs, type ResourceRef} from '../../state/counts.js'
+import {countReady, fetchDepth, fetchQuorumRefreshMs, type QueueDepth, type ResourceRef} from '../../state/counts.js'
 import {countDelayedArrivals} from '../../state/delayed_messages.js'
 import {loadVhost} from '../../state/load.js'
 import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
@@ -148,10 +148,14 @@ export async function transferStaged(
   const {from, to} = transfer
   const receivers = to.type === 'queue' ? [to.name] : []
   const assertReceiving = () => assertAvailable(client, to.vhost, receivers)
-  const route = await openTransferRoute(client, transfer, awaitInOrder([precondition, assertReceiving()]))
+  const checks = awaitInOrder([precondition, assertReceiving()])
+  const measure = () => awaitInOrder([fetchSafeCapacity(client, to, pace !== undefined), fetchDepth(client, from)])
+  const measurements = [prefetch(checks.then(measure))]
+  const route = await openTransferRoute(client, transfer, checks)
   const guardedClient = guard ? client.withGuard(untilWritten(guard)) : client
   const steps: ChunkSteps = {
     pace,
+    measure: () => measurements.pop() ?? measure(),
     runShovel: (sizing) =>
       moveChunk(guardedClient, {...sizing, source: from, route, shovelName, signal, routingKey: to.routingKey}),
     assertDelivered: () => awaitInOrder([route.assertOpen(), assertReceiving()]),
@@ -160,6 +164,8 @@ export async function transferStaged(
 }
 
 interface ChunkSteps extends Pick<TransferOptions, 'pace'> {
+  /** Returns the result of `fetchSafeCapacity`, and the counts of the staging queue. */
+  measure: () => Promise<[number, QueueDepth]>
   runShovel: (sizing: Pick<ChunkOptions, 'size' | 'prefetchCount' | 'initialDepth'>) => Promise<ShovelOutcome>
   /** Checks that the route and its queue have outlasted the shovel. */
   assertDelivered: () => Promise<unknown>
@@ -168,15 +174,12 @@ interface ChunkSteps extends Pick<TransferOptions, 'pace'> {
 async function transferInChunks(
   client: HttpClient,
   {from, to, count}: Transfer,
-  {pace, runShovel, assertDelivered}: ChunkSteps,
+  {pace, measure, runShovel, assertDelivered}: ChunkSteps,
 ): Promise<TransferResult> {
   const result = {remaining: count, wasDisrupted: false, isStarved: false}
   let isRepeating = false
   while (result.remaining > 0) {
-    const [capacity, initialDepth] = await awaitInOrder([
-      fetchSafeCapacity(client, to, pace !== undefined),
-      fetchDepth(client, from),
-    ])
+    const [capacity, initialDepth] = await measure()
     const room = Math.min(capacity, result.remaining)
     const {size, minPrefetchCount: prefetchCount} = (await pace?.(room)) ?? {size: room}
     if (size === 0) return {...result, remaining: await countStaged(client, from)}
