@@ -5,6 +5,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {path} from '../../client/http/path.js'
 import {clock} from '../../lib/clock.js'
 import {InvalidName, ignoreError, isPartialFailure, ToolError} from '../../lib/errors.js'
+import {awaitInOrder} from '../../lib/parallel.js'
 import {formatList, selectPlural} from '../../lib/text.js'
 import type {Io} from '../../output/io.js'
 import {removeShovel} from '../messages/move/shovel.js'
@@ -141,8 +142,8 @@ async function stopClients(
   const {client, journal} = run
   try {
     const queue = changedItems.find(({kind}) => kind === 'queue')
-    if (queue && !options.movesNothing) await run.proveShovels(queue)
-    await raiseDeliveryLimits(run, changedItems)
+    const proof = queue && !options.movesNothing && run.proveShovels(queue)
+    await awaitInOrder([proof, raiseDeliveryLimits(run, changedItems)])
     for (const shovel of shovels) await removeShovel(client, shovel)
     await finishPendingMoves(client, journal.items)
     await blockClients(client, journal, run.saveJournal)

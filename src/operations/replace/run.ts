@@ -5,6 +5,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {ToolError} from '../../lib/errors.js'
 import {omitUndefined} from '../../lib/json.js'
+import {awaitInOrder} from '../../lib/parallel.js'
 import {ChecksumWriter, computeChecksum, createUserStore} from '../checksums.js'
 import type {ResourceRef} from '../state/counts.js'
 import {generateTemporaryName, journalPrefix, journalPurpose} from '../temporary.js'
@@ -170,10 +171,10 @@ export class ReplacementRun {
 
   async #deleteJournal(): Promise<void> {
     const {client, name, journal} = this
-    await this.#writeEmptyJournal()
     const userStore = createUserStore(client, name)
-    if ((await userStore.read()).length > 0) await userStore.remove()
-    await clearRunPolicies(client, journal.vhost, (runName) => runName === name)
+    const [, checksums] = await awaitInOrder([this.#writeEmptyJournal(), userStore.read()])
+    const isOwn = (runName: string) => runName === name
+    await awaitInOrder([checksums.length > 0 && userStore.remove(), clearRunPolicies(client, journal.vhost, isOwn)])
     await ignoreNotFound(parameters.clearGlobal(client, name))
   }
 }

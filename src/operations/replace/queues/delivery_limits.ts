@@ -4,7 +4,7 @@ import * as queues from '../../../client/api/queues/index.js'
 import {groupValues} from '../../../lib/collections.js'
 import {ToolError} from '../../../lib/errors.js'
 import {toCanonicalJson} from '../../../lib/json.js'
-import {consumeConcurrently} from '../../../lib/parallel.js'
+import {awaitInOrder, consumeConcurrently} from '../../../lib/parallel.js'
 import {joinPatterns} from '../../../model/byte_pattern.js'
 import {type PolicyRules, resolvePossiblePolicies} from '../../../model/effective_policy.js'
 import type {NamedPolicy} from '../../../model/policy.js'
@@ -69,8 +69,8 @@ export async function raiseDeliveryLimits(run: ReplacementRun, changedItems: rea
   const changedNames = new Set(changedItems.map(({name}) => name))
   const items = journal.items.filter((item) => item.kind === 'queue' && changedNames.has(item.name))
   if (items.length === 0) return
-  const rules = await fetchPolicyRules(client, vhost)
-  const liveQueues = new Map((await queues.list(client, vhost, comparedFields)).map((queue) => [queue.name, queue]))
+  const [rules, all] = await awaitInOrder([fetchPolicyRules(client, vhost), queues.list(client, vhost, comparedFields)])
+  const liveQueues = new Map(all.map((queue) => [queue.name, queue]))
   const copies: NamedPolicy[] = []
   await consumeConcurrently(items, async (item) => {
     const queue = liveQueues.get(item.name)

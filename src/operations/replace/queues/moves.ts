@@ -1,5 +1,6 @@
 import type {Guard} from '../../../client/http/guards.js'
 import {untilWritten} from '../../../client/http/revalidation.js'
+import {prefetch} from '../../../lib/parallel.js'
 import {listLastingNames} from '../../../model/lasting_exchanges.js'
 import {withRouteCleanup} from '../../messages/move/errors.js'
 import {TemporaryRoute} from '../../messages/move/route.js'
@@ -20,15 +21,15 @@ export async function moveMemberMessages(
   guard: Guard = () => {},
 ): Promise<boolean> {
   const [source, destination] = direction === 'out' ? [item, tempQueue] : [tempQueue, item]
+  // On a cluster, each temporary queue would take a listing. Its count only tells whether the shovel makes progress.
+  const depth = prefetch(fetchDepth(client, source, direction === 'back' ? listCounts : undefined))
   // The binding of the lasting exchange has moved to the temporary queue too, and must not lead the messages there again.
   if (direction === 'back')
     await moveBindings(client, {...tempQueue, kind: 'queue'}, item.name, listLastingNames(item.name))
   const route = await TemporaryRoute.toQueue(client, source, destination, `${tempQueue.name}-${direction}`)
   return withRouteCleanup(route, async () => {
     const {hadAmqp10Clients} = item
-    // On a cluster, each temporary queue would take a listing. Its count only tells whether the shovel makes progress.
-    const initialDepth = await fetchDepth(client, source, direction === 'back' ? listCounts : undefined)
-    const chunk = {source, route, size: 'queue-length', initialDepth, signal, hadAmqp10Clients} as const
+    const chunk = {source, route, size: 'queue-length', initialDepth: await depth, signal, hadAmqp10Clients} as const
     const {wasDisrupted} = await shovels.move(client.withGuard(untilWritten(guard)), chunk)
     if (direction === 'back' && queue?.type === 'quorum') onQuorumQueueFilled?.(item)
     if (wasDisrupted)

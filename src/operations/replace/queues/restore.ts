@@ -5,6 +5,7 @@ import type {Guard} from '../../../client/http/guards.js'
 import {runCheck} from '../../../client/http/revalidation.js'
 import {clock, sleepUntil} from '../../../lib/clock.js'
 import {groupBy} from '../../../lib/collections.js'
+import {awaitInOrder} from '../../../lib/parallel.js'
 import {pluralize} from '../../../lib/text.js'
 import {listLastingNames} from '../../../model/lasting_exchanges.js'
 import type {Queue} from '../../../model/queue.js'
@@ -73,8 +74,8 @@ async function inspectDestinations(group: QueueGroup): Promise<Queue[]> {
   const {client, vhost, members} = group
   const inspectAt = async (time: number) => {
     await sleepUntil(time)
-    await refreshQueues(group)
-    return members.some(({hasTempQueue}) => hasTempQueue) ? listUnavailable(client, vhost) : []
+    const unavailable = members.some(({hasTempQueue}) => hasTempQueue) ? listUnavailable(client, vhost) : []
+    return (await awaitInOrder([refreshQueues(group), unavailable]))[1]
   }
   const times = members.map(({durableAt}) => durableAt)
   const isEarly = Math.max(...times) > Math.max(clock.now(), Math.min(...times))

@@ -3,6 +3,7 @@ import {DeleteConditionFailed, ignoreNotFound} from '../../../client/broker_erro
 import type {HttpClient} from '../../../client/http/client.js'
 import {writeIf} from '../../../client/http/revalidation.js'
 import {ignoreError, ToolError} from '../../../lib/errors.js'
+import {awaitInOrder} from '../../../lib/parallel.js'
 import {fetchNodeChooser} from '../../placement.js'
 import type {PendingRequest} from '../../state/orphaned_queue.js'
 import {isTemporary} from '../../temporary.js'
@@ -27,10 +28,10 @@ export async function swapQueues(group: QueueGroup): Promise<void> {
   if (members.length === 0) return
   // A connection can escape the block while a node is unresponsive (seen on 4.2.5).
   await disconnectClients(group.client, group.context.run.journal)
-  const findLoss = await loadDestinations(group, 'planned')
   const checkPublishers = createPublisherCheck(group)
   const isLeaving = (name: string) => isTemporary(name) || members.some(({item}) => item.name === name)
-  const chooseNode = await fetchNodeChooser(group.client, group.vhost, isLeaving)
+  const chooser = fetchNodeChooser(group.client, group.vhost, isLeaving)
+  const [findLoss, chooseNode] = await awaitInOrder([loadDestinations(group, 'planned'), chooser])
   await group.forEachJournaled(members, toPendingRequest, async (member) => {
     const {item, queue, hasTempQueue} = member
     const assertNoLoss = async () => {
@@ -62,11 +63,15 @@ const toPendingRequest = ({item, queue}: QueueReplacement): PendingRequest => ({
 async function isUnused(group: QueueGroup, member: QueueReplacement): Promise<boolean> {
   const {client, vhost} = group
   const {item, queue} = member
-  await assertAsPlanned(client, item, await queues.get(client, vhost, item.name, comparedFields))
-  const risk = queue?.type === 'quorum' && (await findStaleReplicaRisk(client, item, await listDownNodes(client)))
+  const [, downNodes, bindings] = await awaitInOrder([
+    queues.get(client, vhost, item.name, comparedFields).then((live) => assertAsPlanned(client, item, live)),
+    queue?.type === 'quorum' ? listDownNodes(client) : [],
+    listBindingCopies(client, item, item.name),
+  ])
+  const risk = await findStaleReplicaRisk(client, item, downNodes)
   if (risk) throw new ToolError(`${risk}.`, 'unavailable')
-  const isBound = (await listBindingCopies(client, item, item.name)).length > 0
-  return !isBound && isEmptyAndUnused(group, member)
+  // The count comes last, because it can rise as long as the queue has a binding.
+  return bindings.length === 0 && isEmptyAndUnused(group, member)
 }
 
 /** Returns whether the queue was deleted. If the request is delayed, `condition` is tested again. */

@@ -1,6 +1,7 @@
 import * as policies from '../../../client/api/policies/index.js'
 import * as queues from '../../../client/api/queues/index.js'
 import {ignoreNotFound} from '../../../client/broker_errors.js'
+import {prefetch} from '../../../lib/parallel.js'
 import {overridePriority, temporaryObjectName} from '../../temporary.js'
 import type {ReplacementRun} from '../run.js'
 import {temporaryDeliveryLimit} from './definition.js'
@@ -32,8 +33,9 @@ export async function clearTemporaryPolicies(run: ReplacementRun): Promise<void>
   const {vhost, items} = journal
   const tempNames = items.filter(({kind}) => kind === 'queue').map(temporaryObjectName)
   if (tempNames.length === 0) return
+  const listing = prefetch(queues.list(client, vhost, ['name']))
   const policyNames = new Set((await policies.listInVhost(client, 'policies', vhost)).map(({name}) => name))
-  const queueNames = new Set((await queues.list(client, vhost, ['name'])).map(({name}) => name))
+  const queueNames = new Set((await listing).map(({name}) => name))
   for (const name of tempNames) if (queueNames.has(name)) await setPolicy(run, name, `^${name}$`)
   for (const name of [...tempNames, toPolicyName(run)])
     if (policyNames.has(name) && !queueNames.has(name))

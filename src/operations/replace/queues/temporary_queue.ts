@@ -4,6 +4,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {writeIf} from '../../../client/http/revalidation.js'
 import {clock} from '../../../lib/clock.js'
 import {isForbidden, ToolError} from '../../../lib/errors.js'
+import {awaitInOrder, prefetch} from '../../../lib/parallel.js'
 import type {Queue} from '../../../model/queue.js'
 import {findRefusal} from '../../../model/risks/exemptions.js'
 import {unknownVolume} from '../../../model/vhost_state.js'
@@ -33,9 +34,9 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
   const members = [...counts.keys()]
   if (members.length === 0) return
   await group.forEach(members, ({item}) => context.run.proveShovels(item))
-  await proveLastingExchanges(group, members)
-  await setTemporaryPolicy(context.run)
-  const oldState = await loadVhost(client, vhost, {declaredQueues: members.map(({queue}) => queue as Queue)})
+  const loading = prefetch(loadVhost(client, vhost, {declaredQueues: members.map(({queue}) => queue as Queue)}))
+  await awaitInOrder([proveLastingExchanges(group, members), setTemporaryPolicy(context.run)])
+  const oldState = await loading
   const define = ({item}: QueueReplacement) => toTemporaryQueue(item.name, oldState.retention(item.name))
   const state = await loadVhost(client, vhost, {declaredQueues: members.map(define)})
   await group.forEach(members, async (member) => {
@@ -51,7 +52,7 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
         'unavailable',
       )
   })
-  const groupSize = await fetchReplicaArguments(client)
+  const groupSize = prefetch(fetchReplicaArguments(client))
   await group.forEachJournaled(
     members,
     ({tempQueue}) => ({action: 'create', queue: tempQueue.name}),
@@ -60,7 +61,7 @@ export async function createTemporaryQueues(group: QueueGroup): Promise<void> {
       const declaration = {
         durable: true,
         auto_delete: false,
-        arguments: {...define(member).arguments, ...overflow, ...groupSize},
+        arguments: {...define(member).arguments, ...overflow, ...(await groupSize)},
       }
       await declareQueue(group, member, member.tempQueue.name, declaration)
       member.hasTempQueue = true

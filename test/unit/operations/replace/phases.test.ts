@@ -354,6 +354,13 @@ describe('the deletion of an old queue', () => {
     expect(broker.queues.get('orders')?.type).toBe(type)
   })
 
+  it('is not sent if a message arrives through a binding that is gone when the bindings are listed', async () => {
+    broker.addQueue('orders', [], quorum)
+    broker.once(/^GET \/queues\/orders\/bindings/, () => void publish('orders'))
+    await runPhases(createItem(quorum, classic), swapQueues)
+    expect(broker.getPayloads('orders')).toEqual(['late'])
+  })
+
   it('is not sent if the queue has been declared again with other flags', async () => {
     broker.addQueue('orders', [], classic).overrides = {auto_delete: true}
     expect(await runPhases(createItem(), swapQueues)).toMatchObject({exit: 'differs'})
