@@ -10,7 +10,7 @@ import * as versions from '../../client/api/versions.js'
 import {collectionDelayMs} from '../../client/data_sources.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
-import {mapConcurrently} from '../../lib/parallel.js'
+import {awaitInOrder, mapConcurrently, prefetch} from '../../lib/parallel.js'
 import {isDefined, poll} from '../../lib/poll.js'
 import {compileBytePatterns} from '../../model/byte_pattern.js'
 import {isFutureSeries, seriesOf, supports} from '../../model/capabilities.js'
@@ -84,23 +84,22 @@ export async function findPublishers(
   isResumed = false,
 ): Promise<Publishers> {
   const {vhost, name} = exchange
-  const [{hasRisen, isTrusted, blindSpot}, amqp10Users] = await Promise.all([
-    readCounter(client, exchange, isResumed),
-    listAmqp10Publishers(client, exchange),
-  ])
-  if (!hasRisen && !blindSpot) return {isActive: false, isCounted: true, permitted: [], connected: amqp10Users}
+  const amqp10Users = prefetch(listAmqp10Publishers(client, exchange))
+  const {hasRisen, isTrusted, blindSpot} = await readCounter(client, exchange, isResumed)
+  if (!hasRisen && !blindSpot) return {isActive: false, isCounted: true, permitted: [], connected: await amqp10Users}
   const caller = await session.whoami(client)
-  const grants = session.isAdministrator(caller)
-    ? omitTemporary(await permissions.listInVhost(client, vhost)).filter(({user}) => user !== caller.name)
-    : undefined
+  const [allGrants, channels] = await awaitInOrder([
+    session.isAdministrator(caller) ? permissions.listInVhost(client, vhost) : undefined,
+    hasRisen || !isTrusted ? listPublishers(client, vhost, isTrusted) : [],
+  ])
+  const grants = allGrants && omitTemporary(allGrants).filter(({user}) => user !== caller.name)
   // An empty pattern permits nothing.
   const mayWrite = compileBytePatterns((grants ?? []).map(({write}) => write || '^$'))(name || 'amq.default')
   const permitted = grants?.filter((_, index) => mayWrite(index) !== false).map(({user}) => user) ?? 'unknown'
   const grantees = new Set(grants?.map(({user}) => user))
-  const channels = hasRisen || !isTrusted ? await listPublishers(client, vhost, isTrusted) : []
   const channelUsers = channels.map(({user}) => user).filter((user) => !grantees.has(user))
   const stompUsers = (await hasNativeStomp(client)) ? await listStompUsers(client, vhost) : []
-  const connected = [...channelUsers, ...amqp10Users, ...stompUsers]
+  const connected = [...channelUsers, ...(await amqp10Users), ...stompUsers]
   return {isActive: true, isCounted: isTrusted, blindSpot, permitted, connected}
 }
 
