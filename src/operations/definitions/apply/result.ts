@@ -1,6 +1,7 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupBy} from '../../../lib/collections.js'
 import {ignoreError, ToolError} from '../../../lib/errors.js'
+import {awaitInOrder} from '../../../lib/parallel.js'
 import {formatList} from '../../../lib/text.js'
 import {
   type EffectiveSettings,
@@ -23,8 +24,8 @@ import type {Execution} from './revalidate.js'
  */
 export async function verifyChanges(execution: Execution, {replan}: Comparison): Promise<void> {
   const {client, changes, outcomes} = execution
-  await verifyBehaviour(execution).catch(ignoreError(ToolError))
-  const remainingPlan = await replan(client).catch(ignoreError(ToolError))
+  const replanning = replan(client).catch(ignoreError(ToolError))
+  const [, remainingPlan] = await awaitInOrder([verifyBehaviour(execution).catch(ignoreError(ToolError)), replanning])
   const keys = new Set(remainingPlan?.changes.map(({kind, item}) => itemKeyOf(kind, item)))
   const reason = 'the broker reported no error, but the object does not match the desired state'
   for (const change of changes.filter(outcomes.isDone))
