@@ -49,10 +49,12 @@ export class Lease {
   /**
    * Takes the lease and keeps renewing it, or returns `undefined` if another command holds it. To take over an existing
    * lease, call `waitForLeaseRelease` first.
+   *
+   * @param isNew whether the name was just generated, so that no other command can hold the lease under a suffix
    */
-  static async acquire(client: HttpClient, ref: ResourceRef, findOwner: FindOwner): Promise<Lease | undefined> {
+  static async acquire(client: HttpClient, ref: ResourceRef, findOwner: FindOwner, isNew = false) {
     const lease = new Lease(client, ref, findOwner)
-    if (!(await lease.#claim(await listQueues(client, ref)))) return undefined
+    if (!(await (isNew ? lease.#declare() : lease.#claim(await listQueues(client, ref))))) return undefined
     lease.#timer = setInterval(() => void lease.#renew().catch(() => {}), leaseTtlMs / 4)
     return lease
   }

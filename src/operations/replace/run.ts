@@ -71,7 +71,7 @@ export class ReplacementRun {
       if (other.hasUnknownFormat) throw new ToolError(`${describeUnknownFormat(other.name)}.`, 'differs')
       throw new ToolError(`${describeJournal(other.journal)} is unfinished: resume or abort it first.`, 'differs')
     }
-    const lease = await acquireLease(client, journal.vhost, name)
+    const lease = await acquireLease(client, journal.vhost, name, true)
     if (!lease) throw new LeaseLostError()
     const run = new ReplacementRun(client, name, lease, journal)
     if (await run.#isOnlyRun()) return run
@@ -192,8 +192,8 @@ export async function clearRunPolicies(
   }
 }
 
-const acquireLease = (client: HttpClient, vhost: string, name: string): Promise<Lease | undefined> =>
-  Lease.acquire(client, {vhost, name}, async () => (await findJournal(client, name))?.owner)
+const acquireLease = (client: HttpClient, vhost: string, name: string, isNew = false): Promise<Lease | undefined> =>
+  Lease.acquire(client, {vhost, name}, async () => (await findJournal(client, name))?.owner, isNew)
 
 const findJournal = async (client: HttpClient, name: string) =>
   (await listJournals(client)).find((storedJournal) => storedJournal.name === name)?.journal

@@ -6,6 +6,7 @@ import {
   QueueVanishedError,
 } from '../errors.js'
 import type {ReplacementItem} from '../item.js'
+import {minGroupSize} from '../requirements.js'
 import type {ReplacementRun} from '../run.js'
 import {assertAsPlanned, hasOldQueue, isReplaced} from './definition.js'
 import {CancelledError, confirmQuorumQueuesEmpty, discardUnavailableQueues, drainOldQueues} from './drain.js'
@@ -74,7 +75,8 @@ export async function replaceQueues(run: ReplacementRun, options: ProgressOption
   if (items.length === 0) return
   const {signal, checkQueue, blockUsers, onQuorumQueueFilled} = options
   const context = {run, shovels: new ShovelScheduler(), signal, checkQueue, blockUsers, onQuorumQueueFilled}
-  for (const groupItems of splitIntoGroups(items, await fetchGroupSize(run.client, run.journal.vhost))) {
+  const groupSize = items.length > minGroupSize ? await fetchGroupSize(run.client, run.journal.vhost) : minGroupSize
+  for (const groupItems of splitIntoGroups(items, groupSize)) {
     let replacements = groupItems.map(toReplacement)
     while (replacements.length > 0 && !signal?.aborted)
       replacements = await replaceGroup(context, replacements, options)

@@ -101,7 +101,7 @@ describe('the cost of convert_queues', {timeout: 120_000}, () => {
     broker.on(/^GET \/nodes/, () => [200, [{name: 'rabbit@one', running: true}]])
     // With Mnesia, it also reads the type of each bound exchange.
     broker.on(/^GET \/feature-flags/, () => [200, [{name: 'khepri_db', state: 'enabled'}]])
-    const [few, many] = [await countRequests('few', 1), await countRequests('many', 4)]
+    const [few, many] = [await countRequests('few', 3), await countRequests('many', 6)]
     expect(many.costly).toEqual(few.costly)
     // Three of them take the place of listings, as long as there are at most 20 queues.
     expect((many.total - few.total) / 9).toBeLessThan(28)

@@ -84,8 +84,8 @@ describe('a blocked user', () => {
 
   it('is unblocked after a failure if the queue exists, and the shovels are restored', async () => {
     broker.shovels.set(shovel.name, shovel.value)
-    refuse(/^GET \/vhost-limits/)
-    await expect(replace({blockedUsers: ['web'], shovels: [shovel]})).rejects.toThrow('refused')
+    refuse(/^GET \/vhosts$/)
+    await expect(replace({blockedUsers: ['web'], shovels: [shovel], defaultType: 'quorum'})).rejects.toThrow('refused')
     expect([limit, [...broker.shovels.keys()]]).toEqual([5, ['feed']])
   })
 })
@@ -95,6 +95,14 @@ describe('a run', () => {
     refuse(/^PUT \/parameters/)
     expect(await replace({blockedUsers: ['web']})).toBe(false)
     expect(broker.writes.filter((write) => /user-limits|orders/.test(write))).toEqual([])
+  })
+
+  it('reports the refused shovel if the delivery limits fail too, and leaves nothing', async () => {
+    broker.on(/^PUT \/parameters\/shovel/, () => [400, {error: 'bad_request', reason: 'no shovels'}])
+    refuse(/^GET \/operator-policies/)
+    const errors: unknown[] = []
+    await replace({onItemDone: (_, error) => errors.push(error?.message)})
+    expect([errors, broker.leftovers]).toEqual([[expect.stringContaining('no shovels')], []])
   })
 
   it('raises the delivery limit of a quorum queue before it blocks users', async () => {
@@ -178,6 +186,13 @@ describe('the recovery of a run', () => {
   it('is refused if a shovel has begun to use the queue', async () => {
     broker.shovels.set(shovel.name, shovel.value)
     await expect(resume()).rejects.toThrow("the shovel 'feed' uses the queue")
+  })
+
+  it('ignores the recorded deletion of a temporary queue that is gone', async () => {
+    broker.addQueue('orders', createMessages(1), quorum)
+    const items = [{...createItem(), pending: {action: 'delete', queue: temporary} as const}]
+    await resumeRun(connectToMock(), createSilentContext().io, await interrupt({items}), {items, changedItems: []})
+    expect([broker.getPayloads('orders'), broker.leftovers]).toEqual([['m1'], []])
   })
 
   it('fails if the queue has vanished with its messages', async () => {
