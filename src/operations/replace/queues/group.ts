@@ -133,11 +133,14 @@ export class QueueGroup {
   /**
    * Like `forEach`, for a step that declares or deletes a queue. Each request stays in the journal until it has
    * succeeded, so that a later command finds the queues that may be half declared or half deleted.
+   *
+   * @param isFinal whether the queues are gone for good, so that their records can stay until the journal is next written
    */
   async forEachJournaled(
     replacements: readonly QueueReplacement[],
     toRequest: (replacement: QueueReplacement) => PendingRequest,
     step: Step,
+    {isFinal = false} = {},
   ): Promise<void> {
     const members = replacements.filter((replacement) => !this.failures.has(replacement))
     if (members.length === 0) return
@@ -147,7 +150,7 @@ export class QueueGroup {
       await step(member)
       delete member.item.pending
     })
-    await this.context.run.saveJournal()
+    if (!isFinal) await this.context.run.saveJournal()
   }
 
   #fail(replacements: readonly QueueReplacement[], error: unknown): void {

@@ -139,5 +139,6 @@ export async function deleteTemporaryQueues(group: QueueGroup): Promise<void> {
       if (!isDeleted)
         throw new ToolError(`the temporary queue '${tempQueue.name}' is still receiving messages.`, 'unavailable')
     },
+    {isFinal: true},
   )
 }
