@@ -1,5 +1,6 @@
 import * as bindings from '../../client/api/bindings/index.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {consumeConcurrently} from '../../lib/parallel.js'
 import {toBindingKey} from '../../model/routing.js'
 import {importTopicBindings} from '../state/topic_bindings.js'
 import {isTemporary} from '../temporary.js'
@@ -44,19 +45,21 @@ export async function copyMissingBindings(client: HttpClient, from: ItemRef, to:
  * dropped. A message that is published while both exist is routed to both queues.
  *
  * @param sources the exchanges whose bindings to move; default: all
+ * @param limit how many bindings to move at a time
  */
 export async function moveBindings(
   client: HttpClient,
   from: ItemRef,
   to: string,
-  sources?: readonly string[],
+  {sources, limit = 1}: {sources?: readonly string[]; limit?: number} = {},
 ): Promise<void> {
   const pairs = (await listBindingCopies(client, from, to)).filter(({old}) => sources?.includes(old.source) ?? true)
   await importTopicBindings(client, toCopies(pairs))
-  for (const {old, new: copy} of pairs) {
+  const move = async ({old, new: copy}: (typeof pairs)[number]) => {
     await bindings.create(client, copy)
     await bindings.removeListed(client, old)
   }
+  await consumeConcurrently(pairs, move, () => true, limit)
 }
 
 const toCopies = (pairs: readonly {new: bindings.BindingIdentity}[]) => pairs.map((pair) => pair.new)

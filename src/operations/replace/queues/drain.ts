@@ -25,7 +25,7 @@ export async function drainOldQueues(group: QueueGroup): Promise<void> {
     if (!member.hasTempQueue) return
     await sleepUntil(member.durableAt)
     await moveListedMessages(group, member)
-    await moveBindings(group.client, member.item, member.tempQueue.name)
+    await moveBindings(group.client, member.item, member.tempQueue.name, {limit: group.memberConcurrency})
     // Messages may have arrived before the last binding was moved.
     if (member.queue?.type === 'classic') await moveListedMessages(group, member)
     member.movedAt = clock.now()

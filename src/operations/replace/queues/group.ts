@@ -5,7 +5,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {groupValues} from '../../../lib/collections.js'
 import {HttpError, ignoreStatus, ToolError} from '../../../lib/errors.js'
-import {consumeConcurrently} from '../../../lib/parallel.js'
+import {concurrency, consumeConcurrently} from '../../../lib/parallel.js'
 import type {Queue} from '../../../model/queue.js'
 import {totalFields} from '../../../model/queue_counts.js'
 import type {ResourceRef} from '../../state/counts.js'
@@ -90,6 +90,11 @@ export class QueueGroup {
 
   get members(): QueueReplacement[] {
     return this.#replacements.filter((replacement) => !this.failures.has(replacement))
+  }
+
+  /** How many requests each member may have in flight. With more, the lease's renewal would wait for a connection. */
+  get memberConcurrency(): number {
+    return Math.max(1, Math.floor(concurrency / this.#replacements.length))
   }
 
   /** Lists the queues with their counts, at most once in each tick of a quorum queue. */

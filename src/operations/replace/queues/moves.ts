@@ -25,7 +25,7 @@ export async function moveMemberMessages(
   const depth = prefetch(fetchDepth(client, source, direction === 'back' ? listCounts : undefined))
   // The binding of the lasting exchange has moved to the temporary queue too, and must not lead the messages there again.
   if (direction === 'back')
-    await moveBindings(client, {...tempQueue, kind: 'queue'}, item.name, listLastingNames(item.name))
+    await moveBindings(client, {...tempQueue, kind: 'queue'}, item.name, {sources: listLastingNames(item.name)})
   const route = await TemporaryRoute.toQueue(client, source, destination, `${tempQueue.name}-${direction}`)
   return withRouteCleanup(route, async () => {
     const {hadAmqp10Clients} = item

@@ -60,7 +60,7 @@ export async function restoreQueues(
     if (unavailableQueue) throw new QueueUnavailable(unavailableQueue)
     const reason = await restoreBacklog(group, member, findLoss, moveBacklog)
     // Messages are moved before bindings, to preserve their order.
-    await moveBindings(client, {...tempQueue, kind: 'queue'}, item.name)
+    await moveBindings(client, {...tempQueue, kind: 'queue'}, item.name, {limit: group.memberConcurrency})
     if (reason) throw createLeftoverError(group, member, reason, await fetchMovableCount(client, tempQueue))
     await moveRemainingMessages(group, member)
   })

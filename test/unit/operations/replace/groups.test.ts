@@ -144,6 +144,27 @@ describe('a group of queues', {timeout: 120_000}, () => {
     expect(broker.leftovers).toEqual([])
   })
 
+  it.each([
+    [1, 8],
+    [3, 2],
+    [9, 1],
+  ])('of %i moves at most %i bindings of a queue at a time, and keeps each bound', async (length, limit) => {
+    const items = Array.from({length}, (_, at) => addQueue(`q${at}`))
+    const keys = Array.from({length: 10}, (_, at) => `key${at}`)
+    for (const key of keys) broker.bind('events', 'q0', key)
+    const counts: number[] = []
+    const missing: string[] = []
+    broker.on(/^(POST|DELETE) \/bindings/, () => {
+      const bound = broker.bindings.map(({routing_key: key}) => key).filter((key) => keys.includes(key))
+      counts.push(bound.length)
+      missing.push(...keys.filter((key) => !bound.includes(key)))
+    })
+    expect(new Set(Object.values(await replace(items)))).toEqual(new Set(['done']))
+    expect(missing).toEqual([])
+    expect(Math.max(...counts) - keys.length).toBeLessThanOrEqual(limit)
+    expect(broker.bindings.filter(({destination}) => destination === 'q0')).toHaveLength(keys.length + 1)
+  })
+
   it('waits once for the counts of empty quorum queues, and starts no shovel', async () => {
     const items = Array.from({length: 9}, (_, at) => addQueue(`q${at}`, 0, {args: quorum}))
     const startedAt = Date.now()
