@@ -39,6 +39,8 @@ export class ReplacementRun {
   clientsStoppedAt = clock.now()
   /** The end of the latest `blockNewUsers`. Until then, the journal may have users that are not blocked. */
   newBlocks: Promise<void> = Promise.resolve()
+  /** Whether a check has found that the counter of the default exchange has risen, or has a blind spot. */
+  isExchangeActive = false
   #shovelProof: Promise<void> | undefined
   readonly #checksums: ChecksumWriter
   #lastWrite: Promise<unknown> = Promise.resolve()

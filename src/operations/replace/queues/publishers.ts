@@ -61,10 +61,12 @@ export async function confirmPublishersStopped(group: QueueGroup): Promise<void>
 
 async function describeAnyPublisher(group: QueueGroup): Promise<string | undefined> {
   const {client, vhost, context} = group
-  const {clientsStoppedAt} = context.run
-  const isPublishedTo = await hasPublishesAfter(client, {vhost, name: ''}, clientsStoppedAt)
+  const {clientsStoppedAt, isExchangeActive} = context.run
+  // The search for users reads the counter too, and an idle one needs no wait.
+  const isPublishedTo = isExchangeActive && (await hasPublishesAfter(client, {vhost, name: ''}, clientsStoppedAt))
   const cause = await blockOrDescribeUsers(group)
   if (cause !== undefined) return cause
+  if (context.run.isExchangeActive !== isExchangeActive) return describeAnyPublisher(group)
   // The publishes may have come from users that have been blocked since.
   if (context.run.clientsStoppedAt !== clientsStoppedAt) return describeAnyPublisher(group)
   return isPublishedTo ? remainingPublishers : undefined
@@ -73,7 +75,8 @@ async function describeAnyPublisher(group: QueueGroup): Promise<string | undefin
 /** Blocks the users who may publish and are not blocked yet, or else names one. */
 async function blockOrDescribeUsers({client, vhost, context}: QueueGroup): Promise<string | undefined> {
   const {run, blockUsers} = context
-  const {permitted, connected, blindSpot} = await findPublishers(client, {vhost, name: ''}, run.isRecovered)
+  const {isActive, permitted, connected, blindSpot} = await findPublishers(client, {vhost, name: ''}, run.isRecovered)
+  run.isExchangeActive ||= isActive
   if (permitted === 'unknown') return describeUnknownPublishers(blindSpot)
   const isUnblocked = (name: string) => run.journal.blockedUsers.every(({user}) => user !== name)
   // A closed channel can stay in the statistics for seconds.

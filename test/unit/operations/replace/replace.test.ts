@@ -187,6 +187,17 @@ describe('replacing a queue', () => {
       expectQueue(classic)
     })
 
+    it('is refused if the counter first rises just before the deletion', async () => {
+      const isSwapping = () => JSON.stringify([...broker.globalParameters.values()]).includes('"queue":"orders"')
+      broker.on(/^GET \/exchanges\/amq.default/, () => [
+        200,
+        {name: '', ...(isSwapping() && createPublishStatistics(clock.now()))},
+      ])
+      const error = await replace(item, options)
+      expect(error).toMatchObject({exit: 'differs', message: expect.stringContaining('cannot be blocked')})
+      expectQueue(classic)
+    })
+
     it('succeeds if the counter includes the last publish only seconds after the block', async () => {
       const countedAt = clock.now() + 5000
       publishUntil(() => countedAt)
