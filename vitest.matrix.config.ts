@@ -126,6 +126,7 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   // It needs a newer version in RMQCTL_TEST_RABBITMQ.
   'cluster/upgrade/latest': ['4.3'],
 
+  'scale/conversion_round_trips': ['4.2.5'],
   'scale/definitions': ['3.13.7', '4.2.5'],
   'scale/migrate': ['4.2.5'],
   'scale/move_round_trips': ['4.2.5'],
