@@ -75,7 +75,7 @@ export class Deadline {
 
   #schedule(ms: number): void {
     this.#cancel?.()
-    this.#cancel = clock.setTimer(this.#expire, ms - (clock.now() - this.#startMs))
+    this.#cancel = clock.setTimer(this.#expire, Math.max(0, ms - (clock.now() - this.#startMs)))
   }
 
   #expire = () => {

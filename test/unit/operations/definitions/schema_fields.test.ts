@@ -77,6 +77,7 @@ async function listRequests(kind: (typeof kinds)[number], item: JsonObject): Pro
   const client: object = {
     unguarded: {},
     withGuard: () => client,
+    recall: (_: unknown, load: () => unknown) => load(),
     put: record,
     post: record,
     delete: record,

@@ -201,7 +201,7 @@ describe('a move that waits for others', () => {
     const other = startOtherMove()
     expect(await run('move_messages', 'failed', 'jobs')).toMatchObject({exitCode: 0})
     const waiting = broker.requests.slice(0, broker.requests.indexOf(`DELETE /exchanges/${other}`))
-    expect(waiting.filter((request) => shovelListing.test(request))).toHaveLength(25)
+    expect(waiting.filter((request) => shovelListing.test(request))).toHaveLength(26)
   })
 
   it('names them when its timeout expires', async () => {
