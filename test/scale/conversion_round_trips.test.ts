@@ -2,6 +2,7 @@ import {beforeAll, expect, it} from 'vitest'
 import type {Broker} from '../helpers/broker/index.js'
 import {measureRoundTrips} from '../helpers/counting_proxy.js'
 import {startNodes} from '../helpers/live/dedicated_brokers.js'
+import {withInstantShovels} from '../helpers/live/proxy.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
@@ -15,7 +16,7 @@ beforeAll(async () => {
 })
 
 /** Up to four of these depend on timing: renewals of the lease during a wait, and polls of the new queue's count. */
-const maxRoundTrips = 120
+const maxRoundTrips = 110
 
 it(`convert_queues takes at most ${maxRoundTrips} round trips for a message and eight bindings`, {
   timeout: 180_000,
@@ -29,7 +30,7 @@ it(`convert_queues takes at most ${maxRoundTrips} round trips for a message and 
   await sendRequest(broker, 'POST', '/exchanges/shop/amq.direct/publish', message)
 
   const convert = (url: string) => runRmqctl({...broker, url}, ['convert_queues', '-p', 'shop'], asRmqctl)
-  const {result, roundTrips, requests} = await measureRoundTrips(broker.url, convert)
+  const {result, roundTrips, requests} = await measureRoundTrips((await withInstantShovels(broker)).url, convert)
   expect(result.exitCode, result.stderr).toBe(0)
   expect(roundTrips, requests.map(({line}) => line.slice(0, 100)).join('\n')).toBeLessThanOrEqual(maxRoundTrips)
 

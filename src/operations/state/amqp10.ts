@@ -1,4 +1,4 @@
-import {isAmqp10Client, listAllProtocols} from '../../client/api/connections/index.js'
+import {isAmqp10Client, listRemaining} from '../../client/api/connections/index.js'
 import {type Consumer, listHidden} from '../../client/api/consumers.js'
 import * as session from '../../client/api/session/index.js'
 import {hasStatistics} from '../../client/api/statistics.js'
@@ -26,7 +26,7 @@ const isAmqp10Consumer = ({consumer_tag: tag, channel_details: channel}: Consume
  */
 export async function listAmqp10Vhosts(client: HttpClient, vhost?: string, newest = client): Promise<string[]> {
   if (!(await nodeSupports(newest, 'nativeAmqp10'))) return []
-  const connections = await listAllProtocols(client, ['vhost', 'protocol'], vhost).catch(ignoreError(HttpError))
+  const connections = await listRemaining(client, ['vhost', 'protocol'], vhost).catch(ignoreError(HttpError))
   if (!connections || (connections.some(({protocol}) => protocol === undefined) && !(await hasStatistics(client))))
     client.warn(`the API does not show whether there are AMQP 1.0 clients: if so, ${consequence}.`)
   const names = new Set(connections?.filter(isAmqp10Client).map((connection) => connection.vhost))
@@ -37,13 +37,17 @@ export async function listAmqp10Vhosts(client: HttpClient, vhost?: string, newes
 /** Says, as a clause, that reading the messages of a virtual host with AMQP 0-9-1 would alter them. */
 export const describeAmqp10Loss = (vhost: string): string => `vhost '${vhost}' has AMQP 1.0 clients, and ${consequence}`
 
-const observationsByClient = new WeakMap<HttpClient, Map<string, boolean>>()
+const observationsByClient = new WeakMap<HttpClient, Map<string, Promise<boolean>>>()
 
 /** Whether `listAmqp10Vhosts` lists a virtual host. Cached, so that all shovels of a move follow its check. */
-export async function hasAmqp10Clients(client: HttpClient, vhost: string): Promise<boolean> {
+export function hasAmqp10Clients(client: HttpClient, vhost: string): Promise<boolean> {
   const observations = observationsByClient.getOrInsertComputed(client.unguarded, () => new Map())
-  if (!observations.has(vhost)) observations.set(vhost, (await listAmqp10Vhosts(client, vhost)).length > 0)
-  return observations.get(vhost) === true
+  const observation = observations.getOrInsertComputed(
+    vhost,
+    async () => (await listAmqp10Vhosts(client, vhost)).length > 0,
+  )
+  observation.catch(() => observations.delete(vhost))
+  return observation
 }
 
 /**

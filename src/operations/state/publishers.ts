@@ -1,5 +1,5 @@
 import {unescape as decodeSegment} from 'node:querystring'
-import {isAmqp10Client, listAllProtocols} from '../../client/api/connections/index.js'
+import {isAmqp10Client, listRemaining} from '../../client/api/connections/index.js'
 import {listTargetAddresses} from '../../client/api/connections/sessions.js'
 import {hasNativeStomp, listStompUsers} from '../../client/api/connections/stomp.js'
 import {fetchIdleTimes, sampleIntervalMs} from '../../client/api/exchanges/idle_time.js'
@@ -109,7 +109,7 @@ export async function findPublishers(
  */
 export async function listAmqp10Publishers(client: HttpClient, {vhost, name}: ResourceRef): Promise<string[]> {
   if (!(await versions.nodeSupports(client, 'nativeAmqp10'))) return []
-  const connections = (await listAllProtocols(client, ['name', 'user', 'protocol'], vhost)).filter(isAmqp10Client)
+  const connections = (await listRemaining(client, ['name', 'user', 'protocol'], vhost)).filter(isAmqp10Client)
   if (!(await versions.nodeSupports(client, 'amqp10Sessions'))) return connections.map(({user}) => user)
   const users = await mapConcurrently(connections, async (connection) => {
     const addresses = await listTargetAddresses(client, connection.name)

@@ -86,6 +86,10 @@ export async function listWithSharedNames<T extends {node: string; vhost: string
 export const listAllProtocols = (client: HttpClient, fields: string[], vhost?: string): Promise<Connection[]> =>
   listFromStatistics<Connection>(client, 'connections', {vhost, fields}, {name: 'string'})
 
+/** Like `listAllProtocols`, for a virtual host whose clients may well have been stopped. */
+export const listRemaining = (client: HttpClient, fields: string[], vhost?: string): Promise<Connection[]> =>
+  listFromStatistics<Connection>(client, 'connections', {vhost, fields, expectsNone: true}, {name: 'string'})
+
 const keyOf = ({node, name}: Connection) => JSON.stringify([node, name])
 const deduplicate = (connections: Connection[]) => [...new Map(connections.map((each) => [keyOf(each), each])).values()]
 

@@ -1,5 +1,5 @@
 import {InvalidName, ignoreError, ignoreStatus} from '../../../lib/errors.js'
-import {mapConcurrently} from '../../../lib/parallel.js'
+import {mapConcurrently, prefetch} from '../../../lib/parallel.js'
 import type {HttpClient} from '../../http/client.js'
 import {path} from '../../http/path.js'
 import type {ResponseShape} from '../../http/validate.js'
@@ -19,6 +19,8 @@ interface StatisticsRequest {
   fields: readonly string[]
   /** The query parameters that set the period over which the broker averages rates, such as `msg_rates_age`. */
   sampling?: object | undefined
+  /** Sends the request that confirms an empty list of `vhost` along with it, which saves a round trip if it is empty. */
+  expectsNone?: boolean
 }
 
 /** An empty response lacks every field. */
@@ -48,7 +50,7 @@ export async function assertFieldsReported(
 export async function listFromStatistics<T extends {vhost: string}>(
   client: HttpClient,
   resource: 'connections' | 'channels',
-  {vhost, fields, sampling}: StatisticsRequest,
+  {vhost, fields, sampling, expectsNone}: StatisticsRequest,
   shape: ResponseShape<T>,
 ): Promise<T[]> {
   const list = (listPath: string, columns: readonly string[]) =>
@@ -62,13 +64,14 @@ export async function listFromStatistics<T extends {vhost: string}>(
   }
   const listInVhost = async (name: string) => list(path`/vhosts/${name}/${resource}`, fields)
   if (vhost !== undefined) {
+    const statisticsCheck = expectsNone ? prefetch(hasStatistics(client)) : undefined
     // A monitoring user sees the clients of a virtual host without permissions only in the list of all.
     const items = await listInVhost(vhost)
       .catch(ignoreStatus(401, 403, 404, 500))
       .catch(ignoreError(InvalidName))
     if (!items && session.canMonitor(await session.whoami(client)) && !(await vhosts.exists(client, vhost))) return []
     // Without statistics, only the cluster-wide list has the tracked connections.
-    if (items && (items.length > 0 || (await hasStatistics(client)))) return items
+    if (items && (items.length > 0 || (await (statisticsCheck ?? hasStatistics(client))))) return items
     return (await listAll([...fields, 'vhost'])).filter((item) => item.vhost === vhost)
   }
   const isLarge = !sampling && fields.length > maxNarrowColumns && (await overview.isLarge(client, 'connections'))

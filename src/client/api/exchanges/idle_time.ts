@@ -1,3 +1,4 @@
+import {prefetch} from '../../../lib/parallel.js'
 import type {Exchange} from '../../../model/topology.js'
 import {ignoreNotFound} from '../../broker_errors.js'
 import type {HttpClient} from '../../http/client.js'
@@ -30,8 +31,9 @@ export async function fetchIdleTimes(
   const request = client.get<Exchange>(path`/exchanges/${vhost}/${name || 'amq.default'}`, historyQuery, {
     name: 'string',
   })
+  const ratesCheck = prefetch(hasRates(client))
   const [newest, ...older] = (await ignoreNotFound(request))?.message_stats?.publish_in_details?.samples ?? []
-  if (!newest) return (await hasRates(client)) ? {idleMs: Number.POSITIVE_INFINITY, longestGapMs: 0} : 'unknown'
+  if (!newest) return (await ratesCheck) ? {idleMs: Number.POSITIVE_INFINITY, longestGapMs: 0} : 'unknown'
   // The first publish creates the counter before a sample includes it.
   if (newest.sample === 0) return {idleMs: 0, longestGapMs: 0}
   const riseAges = older

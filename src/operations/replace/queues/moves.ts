@@ -4,6 +4,7 @@ import {prefetch} from '../../../lib/parallel.js'
 import {listLastingNames} from '../../../model/lasting_exchanges.js'
 import {withRouteCleanup} from '../../messages/move/errors.js'
 import {TemporaryRoute} from '../../messages/move/route.js'
+import {hasAmqp10Clients} from '../../state/amqp10.js'
 import {fetchDepth} from '../../state/counts.js'
 import {moveBindings} from '../bindings.js'
 import type {QueueGroup, QueueReplacement} from './group.js'
@@ -23,12 +24,13 @@ export async function moveMemberMessages(
   const [source, destination] = direction === 'out' ? [item, tempQueue] : [tempQueue, item]
   // On a cluster, each temporary queue would take a listing. Its count only tells whether the shovel makes progress.
   const depth = prefetch(fetchDepth(client, source, direction === 'back' ? listCounts : undefined))
+  const protocolCheck = item.hadAmqp10Clients || prefetch(hasAmqp10Clients(client, item.vhost))
   // The binding of the lasting exchange has moved to the temporary queue too, and must not lead the messages there again.
   if (direction === 'back')
     await moveBindings(client, {...tempQueue, kind: 'queue'}, item.name, {sources: listLastingNames(item.name)})
   const route = await TemporaryRoute.toQueue(client, source, destination, `${tempQueue.name}-${direction}`)
   return withRouteCleanup(route, async () => {
-    const {hadAmqp10Clients} = item
+    const hadAmqp10Clients = await protocolCheck
     const chunk = {source, route, size: 'queue-length', initialDepth: await depth, signal, hadAmqp10Clients} as const
     const {wasDisrupted} = await shovels.move(client.withGuard(untilWritten(guard)), chunk)
     if (direction === 'back' && queue?.type === 'quorum') onQuorumQueueFilled?.(item)

@@ -75,7 +75,6 @@ async function listRequests(kind: (typeof kinds)[number], item: JsonObject): Pro
     return {rabbitmq_version: '4.4.2', name: 'guest', tags: ['administrator']}
   }
   const client: object = {
-    unguarded: {},
     withGuard: () => client,
     recall: (_: unknown, load: () => unknown) => load(),
     put: record,
