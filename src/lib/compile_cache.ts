@@ -6,6 +6,9 @@ import {locateXdgDirectory} from './home_directory.js'
 /** Node.js never removes the entries of its earlier versions, or those of an installation that is gone. */
 const maxAgeMs = 30 * 24 * 3600 * 1000
 
+/** Node.js names its directory after its version, the architecture, a hash and the user. A link may lead to other files too. */
+const isCacheOfNode = (name: string): boolean => /^v\d+\.\d+\.\d+-\w+-[\da-f]{8}-\d+$/.test(name)
+
 /**
  * Has Node.js keep the compiled code of the files that are loaded from now on, in `~/.cache/rmqctl/compiled`. That code
  * is executed, so this does nothing unless the directory is private to the effective user, nor on Windows, which has no
@@ -24,8 +27,8 @@ export function useCompileCache(env: NodeJS.ProcessEnv): void {
     const directory = resolveTrusted(cache, uid)
     const stats = lstatSync(directory)
     if (stats.uid !== uid || (stats.mode & 0o077) !== 0) return
-    if (Date.now() - stats.mtimeMs > maxAgeMs)
-      for (const name of readdirSync(directory)) rmSync(join(directory, name), {recursive: true})
+    const expired = Date.now() - stats.mtimeMs > maxAgeMs ? readdirSync(directory) : []
+    for (const name of expired.filter(isCacheOfNode)) rmSync(join(directory, name), {recursive: true})
     enableCompileCache(directory)
   } catch {
     // The command only starts more slowly.

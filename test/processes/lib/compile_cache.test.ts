@@ -109,12 +109,13 @@ describe.skipIf(process.platform === 'win32')('the compile cache', () => {
     expect(listFiles().filter((file) => file.startsWith(cache))).toHaveLength(1)
   })
 
-  it('is emptied after 30 days', async () => {
-    createCache(join(cache, 'v26.0.0'))
+  it('is emptied after 30 days, except for files that Node.js has not written', async () => {
+    createCache(join(cache, 'v26.0.0-x64-0a1b2c3d-1000'))
+    createCache(join(cache, 'v2'))
     const past = new Date(Date.now() - 31 * 24 * 3600 * 1000)
     fs.utimesSync(cache, past, past)
     await run(['--version'])
-    expect(fs.readdirSync(cache)).toEqual([expect.stringContaining(`${process.version}-`)])
+    expect(fs.readdirSync(cache).sort()).toEqual(['v2', expect.stringContaining(`${process.version}-`)])
     expect(await run(['--version'])).toMatchObject(fromCache)
   })
 
