@@ -225,6 +225,7 @@ describe('move_messages', () => {
     for (const argv of [
       ['get_messages', 'there'],
       ['move_messages', 'there', 'abroad'],
+      ['move_messages', 'abroad', 'there', '--to-vhost', 'mistyped'],
     ] as const)
       expect((await rmqctl(...argv)).stderr).toContain("but there is one in vhost 'moves 2'.")
     const line = ['move_messages', '--to-vhost', 'moves 2', 'abroad', 'there']

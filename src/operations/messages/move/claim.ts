@@ -6,6 +6,9 @@ import {TemporaryRoute} from './route.js'
 
 const maxReadDurationMs = 60_000
 
+/** The time for releasing the claim of a read that has timed out. Otherwise the next move would wait for it to expire. */
+const releaseMs = 5000
+
 /**
  * Keeps other moves out of `source` while `work` runs, with an exchange that routes nothing.
  *
@@ -34,7 +37,8 @@ export function readAlone<T>(
   source: ResourceRef,
   read: (client: HttpClient) => Promise<T>,
 ): Promise<T> {
-  const reader = client.withTimeout(Math.min(client.remainingMs, maxReadDurationMs) / 1000, client.facts)
-  const reading = withClaim(reader, source, () => read(reader))
+  const timeoutMs = Math.min(client.remainingMs, maxReadDurationMs)
+  const limitTo = (ms: number) => client.withTimeout(ms / 1000, client.facts)
+  const reading = withClaim(limitTo(timeoutMs + releaseMs), source, () => read(limitTo(timeoutMs)))
   return reading.finally(shutdown.addHook(async () => void (await reading)))
 }

@@ -1,8 +1,10 @@
 import * as queues from '../../../client/api/queues/index.js'
 import {assertAvailable} from '../../../client/api/queues/unavailable.js'
 import * as session from '../../../client/api/session/index.js'
+import {VhostNotFound} from '../../../client/broker_errors.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
+import {ignoreError} from '../../../lib/errors.js'
 import {awaitInOrder} from '../../../lib/parallel.js'
 import {type Expiry, hasAmpleRoom} from '../../../model/risks/arrivals.js'
 import {isExempt} from '../../../model/risks/exemptions.js'
@@ -95,10 +97,10 @@ async function inspectQueue(client: HttpClient, queueRef: ResourceRef, request: 
   session.assertNoNewline(name)
   const [, initial, lasting] = await awaitInOrder([
     assertAvailable(client, vhost, [name]),
-    loadVhost(client, vhost, toNeeds(name, [{routingKey}])),
+    loadVhost(client, vhost, toNeeds(name, [{routingKey}])).catch(ignoreError(VhostNotFound)),
     total > 0 && chooseLastingExchange(client, queueRef),
   ])
-  if (!initial.findQueue(name)) throw await queues.notFoundErrorWithHint(client, vhost, name)
+  if (!initial?.findQueue(name)) throw await queues.notFoundErrorWithHint(client, vhost, name)
   const [rules, warnings] = await awaitInOrder([
     total > 0 && !isLossAllowed ? fetchExpiryRules(client, initial, name, source) : undefined,
     lasting ? inspectDeliveries(client, vhost, [{queue: name, exchange: lasting.name, exists: lasting.exists}]) : [],

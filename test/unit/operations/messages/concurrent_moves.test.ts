@@ -124,6 +124,12 @@ describe.each(['classic', 'quorum'])('the sample of a %s queue', (type) => {
     expect(await run('requeue_messages', 'failed')).toMatchObject({exitCode: 77})
     expect(broker.leftovers).toEqual([])
   })
+
+  it('leaves no claim if --timeout expires meanwhile', async () => {
+    broker.once(peek, () => void vi.advanceTimersByTime(3500))
+    expect(await run('requeue_messages', 'failed', '--timeout', '3')).toMatchObject({exitCode: 75})
+    expect(listClaims()).toEqual([])
+  })
 })
 
 describe('a move that waits for others', () => {
