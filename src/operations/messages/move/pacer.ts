@@ -77,7 +77,7 @@ export class Pacer {
     const lateMs = Math.min(clock.now() - dueAt, maxCatchUpMs)
     const {initial, current} = this.#redelivered
     const minSize = this.#count < initial ? Math.ceil(initial / maxExtraDeliveries) : 0
-    const size = Math.min(maxSize, Math.max(minSize, this.rate * (1 + Math.floor(lateMs / 1000))))
+    const size = Math.min(maxSize, Math.max(minSize, this.rate * (1 + Math.round(lateMs / 1000))))
     this.#dueAt = clock.now() - lateMs + (1000 * size) / this.rate
     this.#count += size
     // A shovel takes its chunk plus its prefetch count, and requeues the latter behind any redelivered message that it has

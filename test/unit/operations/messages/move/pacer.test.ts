@@ -184,6 +184,16 @@ describe('Pacer', () => {
     expect(sizes).toEqual([10, 20, 30, 10])
   })
 
+  it('keeps the rate over a slow link, where each chunk takes more than two seconds', async () => {
+    const pacer = createPacer(10)
+    const sizes = []
+    for (let count = 0; count < 6; count++) {
+      sizes.push((await pacer.next(route, 1000)).size)
+      vi.advanceTimersByTime(2200)
+    }
+    expect(sizes).toEqual([10, 20, 20, 30, 20, 20])
+  })
+
   const createSampler = (fields: Partial<Sampler>) =>
     ({countReady: async () => 100, source: {name: 'a', type: 'quorum'}, wanted: 100, ...fields}) as Sampler
 
