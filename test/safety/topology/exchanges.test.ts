@@ -3,6 +3,7 @@ import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
+import {generateMoveName} from '../../../src/operations/temporary.js'
 import {callApi} from '../../helpers/broker/api.js'
 import {passThrough, respondWith} from '../../helpers/intercepting_proxy.js'
 import {clusterPollOptions} from '../../helpers/live/nodes.js'
@@ -71,6 +72,15 @@ describe('an exchange whose deletion was interrupted', () => {
     expect(await runRmqctl(broker, args, {link: createToolLink(tool)})).toMatchObject({exitCode: 0})
     expect(await exists()).toBe(true)
     expect(await send('GET', marks)).toMatchObject([{name: 'other'}])
+  })
+
+  it('leaves no mark after the next move, if it was a temporary exchange of a move out of that queue', async () => {
+    const [own, other] = ['parked', 'jobs'].map((name) => `${generateMoveName({vhost: 'effects', name})}-unmatched`)
+    for (const name of ['parked', 'jobs']) await send('PUT', `/queues/effects/${name}`, {durable: true})
+    for (const name of [own, other]) await send('PUT', `${marks}/${name}`, {value: true})
+    const result = await runRmqctl(broker, ['move_messages', '-p', 'effects', 'parked', 'jobs'], asRmqctl)
+    expect(result).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await send('GET', marks)).toMatchObject([{name: other}])
   })
 
   it.each(['jobs', 'jöbs'])('is created by a move to %s', async (queue) => {

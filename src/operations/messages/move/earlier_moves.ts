@@ -1,4 +1,5 @@
 import {randomInt} from 'node:crypto'
+import * as deletionMarks from '../../../client/api/exchanges/deletion_marks.js'
 import * as exchanges from '../../../client/api/exchanges/index.js'
 import * as parameters from '../../../client/api/parameters.js'
 import * as policies from '../../../client/api/policies/index.js'
@@ -97,15 +98,17 @@ async function finishEarlierMoves(
 }
 
 async function listLeftovers(client: HttpClient, vhost: string, isSelected: (name: string) => boolean) {
-  const [exchangeNames, allQueues, allPolicies] = await Promise.all([
+  const [exchangeNames, allQueues, allPolicies, marks] = await Promise.all([
     exchanges.listNamesByPrefix(client, vhost, movePrefix),
     queues.list(client, vhost, ['name', 'type', 'state'], {prefix: movePrefix, source: 'metadata'}),
     policies.listInVhost(client, 'policies', vhost),
+    parameters.listInVhost(client, vhost, deletionMarks.component),
   ])
   return {
     exchanges: exchangeNames.filter(isSelected).map((name) => ({name})),
     queues: allQueues.filter(({name}) => isSelected(name)),
     policies: allPolicies.filter(({name}) => isSelected(name)),
+    marks: marks.filter(({name}) => isSelected(name)),
   }
 }
 
@@ -116,7 +119,7 @@ async function findMoves(client: HttpClient, source: ResourceRef) {
     parameters.listInVhost(client, source.vhost, 'shovel'),
   ])
   const shovels = allShovels.filter(({name}) => pattern.test(name))
-  const names = [...found.exchanges, ...found.queues, ...found.policies, ...shovels].map(({name}) => name)
+  const names = [...Object.values(found).flat(), ...shovels].map(({name}) => name)
   return {
     moves: [...new Set(names.map((name) => pattern.exec(name)?.[0] ?? name))],
     shovels,
@@ -168,6 +171,8 @@ async function removeLeftovers(client: HttpClient, source: ResourceRef, moveName
   for (const {name} of leftovers.policies.filter((policy) => policy !== stagingPolicy))
     await ignoreNotFound(policies.clear(client, 'policies', vhost, name))
   for (const {name} of leftovers.exchanges) await ignoreNotFound(exchanges.remove(client, vhost, name))
+  for (const {name} of leftovers.marks)
+    await ignoreNotFound(parameters.clear(client, {vhost, component: deletionMarks.component, name}))
   for (const {name} of leftovers.queues.filter((queue) => !isStagingQueue(queue.name)))
     await ignoreNotFound(queues.remove(client, vhost, name, []))
   if (stagingQueues.length === 0) return undefined
