@@ -26,7 +26,7 @@ async function measure(vhost: string, count: number, args: string[]) {
 
 describe.each([
   {args: ['move_messages', 'dead', 'jobs'], target: 18, perChunk: 4, shovelsPerChunk: 1},
-  {args: ['requeue_messages', 'dead'], target: 35, perChunk: 12, shovelsPerChunk: 2},
+  {args: ['requeue_messages', 'dead'], target: 35, perChunk: 10, shovelsPerChunk: 2},
 ])('$args.0', ({args, target, perChunk, shovelsPerChunk}) => {
   it(`takes at most ${target} round trips for one message`, async () => {
     const {roundTrips, trace} = await measure('single', 1, args)
