@@ -2,7 +2,7 @@ import {availableParallelism} from 'node:os'
 
 import {defineConfig, type ViteUserConfig} from 'vitest/config'
 
-import {v8Options} from './test/helpers/v8_options.js'
+import {v8Options} from './test/helpers/v8_options.ts'
 
 type Options = NonNullable<ViteUserConfig['test']>
 

@@ -1,10 +1,10 @@
 import {availableParallelism} from 'node:os'
 import {defineConfig} from 'vitest/config'
-import {type State, states} from './test/compatibility/states.js'
+import {type State, states} from './test/compatibility/states.ts'
 
-import {findChosenInstallation} from './test/helpers/broker/locate.js'
-import {type BrokerVersion, matrixVersions} from './test/helpers/broker/versions.js'
-import {globalSetup, onBroker, reporters, withoutBroker} from './vitest.config.js'
+import {findChosenInstallation} from './test/helpers/broker/locate.ts'
+import {type BrokerVersion, matrixVersions} from './test/helpers/broker/versions.ts'
+import {globalSetup, onBroker, reporters, withoutBroker} from './vitest.config.ts'
 
 /** The suites, with the versions that each runs on. */
 const suites: Record<string, readonly BrokerVersion[]> = {

@@ -4,18 +4,15 @@ import {readFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 
 import {Plugin, settings} from '@oclif/core'
-import {register} from 'tsx/esm/api'
 
 const root = dirname(import.meta.dirname)
-// Without the path, tsx would use the tsconfig.json of the working directory.
-register({tsconfig: join(root, 'tsconfig.json')})
 settings.enableAutoTranspile = false
 
 const text = readFileSync(join(root, 'package.json'), 'utf8')
 const pjson = JSON.parse(text.replaceAll('./dist/hooks/', './src/hooks/'))
 Object.assign(pjson.oclif, {commands: './src/commands', helpClass: './src/cli/help/help_class.ts'})
-const {run} = await import('../src/main.js')
-const {loadConfig} = await import('../src/cli/oclif/config.js')
+const {run} = await import('../src/main.ts')
+const {loadConfig} = await import('../src/cli/oclif/config.ts')
 const plugin = new Plugin({root, pjson, isRoot: true, ignoreManifest: true, errorOnManifestCreate: true})
 await plugin.load()
 await run(await loadConfig({root, plugins: new Map([[plugin.name, plugin]])}))

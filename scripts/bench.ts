@@ -1,4 +1,4 @@
 /** `npm run bench -- [FILTER …]` measures the tables whose titles contain one of the filters (default: all). */
-import {bench} from './bench/index.js'
+import {bench} from './bench/index.ts'
 
 await bench(process.argv.slice(2))

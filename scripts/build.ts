@@ -5,12 +5,12 @@ import {join, resolve} from 'node:path'
 import {build} from 'rolldown'
 
 import config from '../rolldown.config.js'
-import {globalFlagGroups} from '../src/cli/parser/flags.js'
-import {describeCommand} from '../src/cli/parser/manifest_entry.js'
-import {mapValues} from '../src/lib/collections.js'
-import {collectLicenses} from './licenses.js'
-import {writeManPages} from './man_pages.js'
-import {createManifest, formatManifest} from './manifest.js'
+import {globalFlagGroups} from '../src/cli/parser/flags.ts'
+import {describeCommand} from '../src/cli/parser/manifest_entry.ts'
+import {mapValues} from '../src/lib/collections.ts'
+import {collectLicenses} from './licenses.ts'
+import {writeManPages} from './man_pages.ts'
+import {createManifest, formatManifest} from './manifest.ts'
 
 const root = resolve(import.meta.dirname, '..')
 rmSync(join(root, 'dist'), {recursive: true, force: true})

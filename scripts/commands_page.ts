@@ -1,4 +1,4 @@
-import type {ManifestEntry} from '../src/cli/parser/manifest_entry.js'
+import type {ManifestEntry} from '../src/cli/parser/manifest_entry.ts'
 
 const tools = {
   '': 'rabbitmqctl',

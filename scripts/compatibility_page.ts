@@ -1,5 +1,5 @@
-import {type Feature, features, testedVersions} from '../src/model/capabilities.js'
-import {states} from '../test/compatibility/states.js'
+import {type Feature, features, testedVersions} from '../src/model/capabilities.ts'
+import {states} from '../test/compatibility/states.ts'
 
 const toTable = (headings: string[], rows: string[][]) =>
   [headings, headings.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n')

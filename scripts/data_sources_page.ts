@@ -6,7 +6,7 @@ import {
   type ResourceName,
   resources,
   statisticsDelayMs,
-} from '../src/client/data_sources.js'
+} from '../src/client/data_sources.ts'
 
 const [delay, emissionInterval, collectionDelay] = [statisticsDelayMs, emissionIntervalMs, collectionDelayMs].map(
   (ms) => `${ms / 1000} seconds`,

@@ -1,15 +1,15 @@
 /** Writes the generated files in `docs`, which are committed. */
 import {readFileSync, writeFileSync} from 'node:fs'
-import {matrixVersions} from '../test/helpers/broker/versions.js'
-import {suiteProjects} from '../vitest.matrix.config.js'
-import {commandsPage} from './commands_page.js'
-import {compatibilityPage} from './compatibility_page.js'
-import {dataSourcesPage} from './data_sources_page.js'
-import {readCommands} from './manifest.js'
-import {explainIncomplete, parityPage} from './parity_page.js'
-import {schemaFile} from './schema_file.js'
+import {matrixVersions} from '../test/helpers/broker/versions.ts'
+import {suiteProjects} from '../vitest.matrix.config.ts'
+import {commandsPage} from './commands_page.ts'
+import {compatibilityPage} from './compatibility_page.ts'
+import {dataSourcesPage} from './data_sources_page.ts'
+import {readCommands} from './manifest.ts'
+import {explainIncomplete, parityPage} from './parity_page.ts'
+import {schemaFile} from './schema_file.ts'
 import {inRoot, root} from './setup.js'
-import {readResult, readWorkTree} from './test_results.js'
+import {readResult, readWorkTree} from './test_results.ts'
 
 writeFileSync(inRoot('docs/reference/commands.md'), commandsPage(readCommands()))
 writeFileSync(inRoot('docs/definitions.schema.json'), schemaFile)

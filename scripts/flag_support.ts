@@ -1,7 +1,7 @@
 import type {FlagInput} from '@oclif/core/interfaces'
 
-import {connectionFlags, globalFlags} from '../src/cli/parser/flags.js'
-import {resolveFlagName} from '../src/cli/parser/tokenize.js'
+import {connectionFlags, globalFlags} from '../src/cli/parser/flags.ts'
+import {resolveFlagName} from '../src/cli/parser/tokenize.ts'
 
 type Flag = FlagInput[string]
 

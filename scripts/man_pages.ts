@@ -1,10 +1,10 @@
 import {mkdirSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 
-import {compareHeadings, groupOf} from '../src/cli/parser/help_groups.js'
-import type {ManifestEntry} from '../src/cli/parser/manifest_entry.js'
-import {describeTopic} from '../src/cli/parser/tools.js'
-import {groupBy} from '../src/lib/collections.js'
+import {compareHeadings, groupOf} from '../src/cli/parser/help_groups.ts'
+import type {ManifestEntry} from '../src/cli/parser/manifest_entry.ts'
+import {describeTopic} from '../src/cli/parser/tools.ts'
+import {groupBy} from '../src/lib/collections.ts'
 
 interface ManPageSources {
   commands: Record<string, ManifestEntry>

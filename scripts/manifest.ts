@@ -3,9 +3,9 @@ import {join} from 'node:path'
 import {Plugin} from '@oclif/core/config'
 import type {Manifest} from '@oclif/core/interfaces'
 import {settings} from '@oclif/core/settings'
-import {describeCommand, type ManifestEntry} from '../src/cli/parser/manifest_entry.js'
-import {mapValues} from '../src/lib/collections.js'
-import {assertSupportedFlags} from './flag_support.js'
+import {describeCommand, type ManifestEntry} from '../src/cli/parser/manifest_entry.ts'
+import {mapValues} from '../src/lib/collections.ts'
+import {assertSupportedFlags} from './flag_support.ts'
 
 /**
  * Has oclif compute the manifest of the build, with the options of `oclif manifest`. That command lists the commands in the

@@ -1,7 +1,7 @@
 import {relative} from 'node:path'
 
-import {sortVersions} from '../src/model/capabilities.js'
-import type {ProjectStatus, Revision} from './test_results.js'
+import {sortVersions} from '../src/model/capabilities.ts'
+import type {ProjectStatus, Revision} from './test_results.ts'
 
 const versionPattern = /^\d+(\.\d+)+$/
 

@@ -13,7 +13,7 @@ import {tmpdir} from 'node:os'
 import {basename, dirname, join, resolve} from 'node:path'
 import {parseArgs} from 'node:util'
 
-import {completionScripts} from '../src/cli/completion/scripts.js'
+import {completionScripts} from '../src/cli/completion/scripts.ts'
 import {inRoot, root} from './setup.js'
 
 const debianArchitectures: Record<string, string> = {x64: 'amd64', arm64: 'arm64'}

@@ -1,5 +1,5 @@
-import {matrixVersions, meetsMinVersion} from '../test/helpers/broker/versions.js'
-import type {ProjectResult, TestResult} from './test_results.js'
+import {matrixVersions, meetsMinVersion} from '../test/helpers/broker/versions.ts'
+import type {ProjectResult, TestResult} from './test_results.ts'
 
 /** An entry of `test/data/catalogue.json`. */
 export interface CatalogueCommand {

@@ -1,5 +1,5 @@
-import {schema} from '../src/operations/definitions/load/schema.js'
-import {commentPattern} from '../src/operations/definitions/load/unknown_fields.js'
+import {schema} from '../src/operations/definitions/load/schema.ts'
+import {commentPattern} from '../src/operations/definitions/load/unknown_fields.ts'
 
 /** rmqctl removes comments and top-level `x-…` fields before it validates a file, but an editor does not. */
 const allowComments = (key: string, value: {additionalProperties?: unknown}) =>

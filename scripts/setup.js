@@ -85,5 +85,5 @@ export function build() {
   const changedMs = Math.max(findLatestChangeMs(inRoot('src')), ...files.map((file) => statSync(inRoot(file)).mtimeMs))
   if (builtMs > changedMs) return
   console.error('Building …')
-  run(process.execPath, '--import', 'tsx', 'scripts/build.ts')
+  run(process.execPath, 'scripts/build.ts')
 }

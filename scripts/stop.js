@@ -4,9 +4,7 @@ import {install, root} from './setup.js'
 
 if (existsSync(join(root, '.demo'))) {
   install()
-  const {register} = await import('tsx/esm/api')
-  register()
-  const {stop} = await import('./demo/stop.js')
+  const {stop} = await import('./demo/stop.ts')
   await stop()
 } else {
   console.error('No demo broker is running.')

@@ -8,7 +8,7 @@ import {fileURLToPath, pathToFileURL} from 'node:url'
 
 import {parseCLI} from 'vitest/node'
 
-import {checkFileFilters, formatRows, formatTotals, parseMatrixArgs} from './matrix_projects.js'
+import {checkFileFilters, formatRows, formatTotals, parseMatrixArgs} from './matrix_projects.ts'
 import {
   type FilePatterns,
   isFullRun,
@@ -18,7 +18,7 @@ import {
   statusOf,
   type WorkTree,
   writeResult,
-} from './test_results.js'
+} from './test_results.ts'
 
 const root = process.cwd()
 const configFile = 'vitest.matrix.config.ts'

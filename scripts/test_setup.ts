@@ -5,13 +5,13 @@
  * Usage: npm run test:setup [-- VERSION …] (default: all versions, and the software of test/system/ and test/applications/)
  */
 import {existsSync, rmSync, writeFileSync} from 'node:fs'
-import {installCelery} from '../test/applications/frameworks.js'
-import {findCodename} from '../test/helpers/broker/apt.js'
-import {createDebianChroot} from '../test/helpers/broker/chroot.js'
-import {InstallationNotFound, locateInstallation} from '../test/helpers/broker/locate.js'
-import {captureOutput, detectMachine, runProgram, SourceUnavailable, which} from '../test/helpers/broker/machine.js'
-import {type BrokerVersion, debianSuites, installableVersions} from '../test/helpers/broker/versions.js'
-import {installWindowsNodejs} from '../test/helpers/wine.js'
+import {installCelery} from '../test/applications/frameworks.ts'
+import {findCodename} from '../test/helpers/broker/apt.ts'
+import {createDebianChroot} from '../test/helpers/broker/chroot.ts'
+import {InstallationNotFound, locateInstallation} from '../test/helpers/broker/locate.ts'
+import {captureOutput, detectMachine, runProgram, SourceUnavailable, which} from '../test/helpers/broker/machine.ts'
+import {type BrokerVersion, debianSuites, installableVersions} from '../test/helpers/broker/versions.ts'
+import {installWindowsNodejs} from '../test/helpers/wine.ts'
 
 /** The systemd unit of each package that has one. */
 const services = {

@@ -1,13 +1,13 @@
 import {dirname} from 'node:path'
 import type {Config} from '@oclif/core/config'
 import type {Hooks} from '@oclif/core/interfaces'
-import {loadConfig} from './cli/oclif/config.js'
-import {findPluginCommand, isPluginTopic, printPluginHelp, runPluginCommand} from './cli/oclif/plugins.js'
-import {runCommand} from './cli/oclif/scope.js'
-import {checkCmdQuotes} from './cli/parser/cmd_quotes.js'
-import {parseCommandFlags} from './cli/parser/command_flags.js'
-import {findCommand} from './cli/parser/find_command.js'
-import {assertLeadingFlags} from './cli/parser/invalid_flags.js'
+import {loadConfig} from './cli/oclif/config.ts'
+import {findPluginCommand, isPluginTopic, printPluginHelp, runPluginCommand} from './cli/oclif/plugins.ts'
+import {runCommand} from './cli/oclif/scope.ts'
+import {checkCmdQuotes} from './cli/parser/cmd_quotes.ts'
+import {parseCommandFlags} from './cli/parser/command_flags.ts'
+import {findCommand} from './cli/parser/find_command.ts'
+import {assertLeadingFlags} from './cli/parser/invalid_flags.ts'
 import {
   type CommandInvocation,
   getCommandArgv,
@@ -15,20 +15,20 @@ import {
   type Invocation,
   lastValue,
   parseCommandLine,
-} from './cli/parser/invocation.js'
-import {listCommands, readManifest} from './cli/parser/manifest.js'
-import {isNagiosMode} from './cli/parser/nagios_mode.js'
-import {redactCommandName} from './cli/parser/redact_argv.js'
-import {reportError} from './cli/parser/report_error.js'
-import {identifyTool, type Tool} from './cli/parser/tools.js'
-import {describeUnknownCommand} from './cli/parser/usage_errors.js'
-import {dryRunNote, isDryRunByVariable, reportIgnoredVariables} from './cli/parser/variables.js'
-import {getRequestedProfiles, selectsSeveralProfiles} from './cli/runners/fleet/requested_profiles.js'
-import {countDelegations, hasMarkerFlags} from './cli/via/delegation.js'
-import {AlreadyReported, exitCodes, ToolError} from './lib/errors.js'
-import {findClosestMatch} from './lib/suggestion.js'
-import {type Context, createContext, type ProcessLike} from './output/context.js'
-import {Shutdown} from './output/signals.js'
+} from './cli/parser/invocation.ts'
+import {listCommands, readManifest} from './cli/parser/manifest.ts'
+import {isNagiosMode} from './cli/parser/nagios_mode.ts'
+import {redactCommandName} from './cli/parser/redact_argv.ts'
+import {reportError} from './cli/parser/report_error.ts'
+import {identifyTool, type Tool} from './cli/parser/tools.ts'
+import {describeUnknownCommand} from './cli/parser/usage_errors.ts'
+import {dryRunNote, isDryRunByVariable, reportIgnoredVariables} from './cli/parser/variables.ts'
+import {getRequestedProfiles, selectsSeveralProfiles} from './cli/runners/fleet/requested_profiles.ts'
+import {countDelegations, hasMarkerFlags} from './cli/via/delegation.ts'
+import {AlreadyReported, exitCodes, ToolError} from './lib/errors.ts'
+import {findClosestMatch} from './lib/suggestion.ts'
+import {type Context, createContext, type ProcessLike} from './output/context.ts'
+import {Shutdown} from './output/signals.ts'
 
 interface MainOptions {
   /** The name under which rmqctl was invoked. Through a symlink named `rabbitmqctl`, for example, it emulates that tool. */
@@ -70,7 +70,7 @@ export async function main(argv: readonly string[], mainOptions: MainOptions): P
   const {program, config, runtime = process, shutdown = new Shutdown()} = mainOptions
   if (argv.length === 1 && argv[0] === '--auto-complete') return exitCodes.success
   if (argv[0] === '__complete') {
-    const {printCompletions} = await import('./cli/completion/complete.js')
+    const {printCompletions} = await import('./cli/completion/complete.ts')
     const context = createContext({isQuiet: true, runtime, shutdown})
     return printCompletions(context, await loadProgram(identifyTool(program), config), argv.slice(1))
   }
@@ -118,7 +118,7 @@ async function emulateRabbitmqadmin(
   argv: readonly string[],
   config: Config | undefined,
 ): Promise<number> {
-  const {runRabbitmqadmin} = await import('./cli/rabbitmqadmin/index.js')
+  const {runRabbitmqadmin} = await import('./cli/rabbitmqadmin/index.ts')
   const event = {id: 'rabbitmqadmin', argv: [...argv], Command: undefined}
   const loaded = config ?? (await loadBuildConfig())
   return withHooks(loaded, event, () => runRabbitmqadmin(context, argv, loaded))
@@ -128,7 +128,7 @@ async function emulateRabbitmqadmin(
 async function passOnIfDelegated(context: Context, tool: Tool, argv: readonly string[]): Promise<boolean> {
   if (!tool.isCompatibilityMode) return false
   const linkCount = countDelegations() || Number(hasMarkerFlags(tool.name, argv))
-  if (linkCount > 0) await (await import('./cli/via/run.js')).runHiddenTool(context, tool.name, argv, linkCount)
+  if (linkCount > 0) await (await import('./cli/via/run.ts')).runHiddenTool(context, tool.name, argv, linkCount)
   return linkCount > 0
 }
 
@@ -167,11 +167,11 @@ async function runBuiltInCommand(context: Context, unparsed: CommandInvocation):
   const {io, env} = context
   const invocation = await parseCommandFlags(unparsed, env)
   const {options, tool, command} = invocation
-  if (options.get('help') === true) return (await import('./cli/help/index.js')).printHelp(io, invocation)
+  if (options.get('help') === true) return (await import('./cli/help/index.ts')).printHelp(io, invocation)
   reportIgnoredVariables(context, command.entry.id)
   if (isDryRunByVariable(command.Class, options, env)) io.warn(dryRunNote)
   if (!tool.isCompatibilityMode && selectsSeveralProfiles(getRequestedProfiles(invocation, env)))
-    return (await import('./cli/runners/fleet/run.js')).runFleet({invocation, context})
+    return (await import('./cli/runners/fleet/run.ts')).runFleet({invocation, context})
   await runCommand({invocation, context})
 }
 
@@ -183,7 +183,7 @@ async function printUsage(context: Context, invocation: Invocation): Promise<voi
   if (!tool.isCompatibilityMode) await assertLeadingFlags(invocation)
   if (name !== '' && !tool.isCompatibilityMode) return handleUnknownName(invocation, redactedName)
   if (isNagiosMode(invocation.tokens)) throw new ToolError('the command line does not specify a health check', 'usage')
-  const pages = (await import('./cli/help/index.js')).getHelpPages(tool)
+  const pages = (await import('./cli/help/index.ts')).getHelpPages(tool)
   if (name !== '') {
     const suggestion = findClosestMatch(name, listCommands(manifest, topic).keys())
     if (suggestion) io.errorVerbatim(`\nCommand '${redactedName}' not found. \nDid you mean '${suggestion}'? \n`)

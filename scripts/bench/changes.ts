@@ -1,11 +1,11 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 
-import {callApi} from '../../test/helpers/broker/api.js'
-import type {Broker} from '../../test/helpers/broker/index.js'
-import {timeCommands} from './hyperfine.js'
-import {buildEnv, buildRabbitmqctlArgv, formatAuthorization, program, undiciPath} from './subjects.js'
-import {formatRatio, formatTable} from './table.js'
+import {callApi} from '../../test/helpers/broker/api.ts'
+import type {Broker} from '../../test/helpers/broker/index.ts'
+import {timeCommands} from './hyperfine.ts'
+import {buildEnv, buildRabbitmqctlArgv, formatAuthorization, program, undiciPath} from './subjects.ts'
+import {formatRatio, formatTable} from './table.ts'
 
 const changeCount = 1000
 const concurrency = 8

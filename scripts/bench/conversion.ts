@@ -1,11 +1,11 @@
 import {Pool} from 'undici'
 
-import {callApi} from '../../test/helpers/broker/api.js'
-import type {Broker} from '../../test/helpers/broker/index.js'
-import {drainQueue, fillQueueByExchange} from '../../test/helpers/live/queue_messages.js'
-import {measureUsage, type Usage} from './peak_memory.js'
-import {buildEnv, builds, formatAuthorization} from './subjects.js'
-import {formatAsMs, formatMegabytes, formatRatio, formatTable} from './table.js'
+import {callApi} from '../../test/helpers/broker/api.ts'
+import type {Broker} from '../../test/helpers/broker/index.ts'
+import {drainQueue, fillQueueByExchange} from '../../test/helpers/live/queue_messages.ts'
+import {measureUsage, type Usage} from './peak_memory.ts'
+import {buildEnv, builds, formatAuthorization} from './subjects.ts'
+import {formatAsMs, formatMegabytes, formatRatio, formatTable} from './table.ts'
 
 const vhost = 'conversion'
 const concurrency = 8

@@ -4,12 +4,12 @@ import {join} from 'node:path'
 
 import {stringify} from 'yaml'
 
-import {callApi} from '../../test/helpers/broker/api.js'
-import type {Broker} from '../../test/helpers/broker/index.js'
-import {timeCommands} from './hyperfine.js'
-import {measurePeakMemoryMb, measureUsage, type Usage} from './peak_memory.js'
-import {buildEnv, buildRabbitmqctlArgv, declareQueues, program} from './subjects.js'
-import {formatMegabytes, formatRatio, formatTable} from './table.js'
+import {callApi} from '../../test/helpers/broker/api.ts'
+import type {Broker} from '../../test/helpers/broker/index.ts'
+import {timeCommands} from './hyperfine.ts'
+import {measurePeakMemoryMb, measureUsage, type Usage} from './peak_memory.ts'
+import {buildEnv, buildRabbitmqctlArgv, declareQueues, program} from './subjects.ts'
+import {formatMegabytes, formatRatio, formatTable} from './table.ts'
 
 const vhost = 'bench'
 

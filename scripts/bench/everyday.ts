@@ -1,11 +1,11 @@
 import {execFileSync} from 'node:child_process'
 
-import type {Broker} from '../../test/helpers/broker/index.js'
-import {findRabbitmqadminV2} from '../../test/helpers/rabbitmqadmin_v2.js'
-import {type Timing, type TimingOptions, timeCommands} from './hyperfine.js'
-import {measurePeakMemoryMb} from './peak_memory.js'
-import {buildEnv, buildRabbitmqctlArgv, builds, declareQueues, formatAuthorization} from './subjects.js'
-import {formatAsMs, formatMegabytes, formatRatio, formatTable} from './table.js'
+import type {Broker} from '../../test/helpers/broker/index.ts'
+import {findRabbitmqadminV2} from '../../test/helpers/rabbitmqadmin_v2.ts'
+import {type Timing, type TimingOptions, timeCommands} from './hyperfine.ts'
+import {measurePeakMemoryMb} from './peak_memory.ts'
+import {buildEnv, buildRabbitmqctlArgv, builds, declareQueues, formatAuthorization} from './subjects.ts'
+import {formatAsMs, formatMegabytes, formatRatio, formatTable} from './table.ts'
 
 /** Each command line, its closest counterpart in rabbitmqadmin v2, and the object to delete before each run. */
 const commands: [rmqctl: string, rabbitmqadmin: string, createdPath?: string][] = [

@@ -3,7 +3,7 @@ import {mkdtempSync, readFileSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
-import {requireProgram} from '../../test/helpers/programs.js'
+import {requireProgram} from '../../test/helpers/programs.ts'
 
 export interface Timing {
   /** Wall-clock time in seconds. */

@@ -1,7 +1,7 @@
 import amqp from 'amqplib'
-import {mapConcurrently} from '../../src/lib/parallel.js'
-import type {Broker} from '../../test/helpers/broker/index.js'
-import {sendRequest} from '../../test/helpers/live/requests.js'
+import {mapConcurrently} from '../../src/lib/parallel.ts'
+import type {Broker} from '../../test/helpers/broker/index.ts'
+import {sendRequest} from '../../test/helpers/live/requests.ts'
 
 export const largeBrokerDescription =
   '300 virtual hosts, 2,000 users, 9,950 queues, 49,750 bindings, 300 policies, and 2,000 connections with 6,000 channels and consumers. The virtual host `small` has 10 queues, and `large` has 4,000'

@@ -1,8 +1,8 @@
-import type {Broker} from '../../test/helpers/broker/index.js'
-import {timeCommands} from './hyperfine.js'
-import {measurePeakMemoryMb} from './peak_memory.js'
-import {buildCurlArgv, buildEnv, buildRabbitmqctlArgv, declareQueues, program} from './subjects.js'
-import {formatAsMs, formatMegabytes, formatRatio, formatTable} from './table.js'
+import type {Broker} from '../../test/helpers/broker/index.ts'
+import {timeCommands} from './hyperfine.ts'
+import {measurePeakMemoryMb} from './peak_memory.ts'
+import {buildCurlArgv, buildEnv, buildRabbitmqctlArgv, declareQueues, program} from './subjects.ts'
+import {formatAsMs, formatMegabytes, formatRatio, formatTable} from './table.ts'
 
 const listArgs = ['list_queues', 'name', 'messages']
 

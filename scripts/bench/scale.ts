@@ -3,14 +3,14 @@ import {once} from 'node:events'
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
-import {statisticsDelayMs} from '../../src/client/data_sources.js'
-import {callApi} from '../../test/helpers/broker/api.js'
-import type {Broker} from '../../test/helpers/broker/index.js'
-import {findRabbitmqadminV2} from '../../test/helpers/rabbitmqadmin_v2.js'
-import {largeBrokerDescription, populateLargeBroker} from './large_broker.js'
-import {SlowLink} from './slow_link.js'
-import {buildEnv, buildRabbitmqctlArgv, builds, formatAuthorization} from './subjects.js'
-import {formatMegabytes, formatTable} from './table.js'
+import {statisticsDelayMs} from '../../src/client/data_sources.ts'
+import {callApi} from '../../test/helpers/broker/api.ts'
+import type {Broker} from '../../test/helpers/broker/index.ts'
+import {findRabbitmqadminV2} from '../../test/helpers/rabbitmqadmin_v2.ts'
+import {largeBrokerDescription, populateLargeBroker} from './large_broker.ts'
+import {SlowLink} from './slow_link.ts'
+import {buildEnv, buildRabbitmqctlArgv, builds, formatAuthorization} from './subjects.ts'
+import {formatMegabytes, formatTable} from './table.ts'
 
 interface Job {
   rmqctl: string
@@ -120,11 +120,13 @@ type Ports = Record<'management' | 'epmd', number>
 class Meter {
   /** The CPU seconds per second that the broker uses for its statistics. */
   #idleLoad = 0
+  readonly broker: Broker
+  readonly pid: number
 
-  constructor(
-    readonly broker: Broker,
-    readonly pid: number,
-  ) {}
+  constructor(broker: Broker, pid: number) {
+    this.broker = broker
+    this.pid = pid
+  }
 
   /** The fields utime and stime of proc_pid_stat(5), in seconds. */
   #readCpuSeconds(): number {

@@ -1,5 +1,5 @@
 import {connect, type Socket} from 'node:net'
-import {Servers} from '../../test/helpers/servers.js'
+import {Servers} from '../../test/helpers/servers.ts'
 
 /** Changes the first bytes that a server sends on a connection. */
 type Rewrite = (data: Buffer) => void
@@ -11,8 +11,11 @@ export class SlowLink {
   bytes = 0
   /** The longest chain of requests of which each was sent after the response to another. Handshakes do not count. */
   roundTrips = 0
+  readonly roundTripMs: number
 
-  constructor(readonly roundTripMs: number) {}
+  constructor(roundTripMs: number) {
+    this.roundTripMs = roundTripMs
+  }
 
   close = () => this.#servers.close()
 

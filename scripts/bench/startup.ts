@@ -1,10 +1,10 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 
-import type {Broker} from '../../test/helpers/broker/index.js'
-import {type Timing, timeCommands} from './hyperfine.js'
-import {buildEnv, builds, formatAuthorization, undiciPath} from './subjects.js'
-import {formatAsMs, formatRatio, formatTable} from './table.js'
+import type {Broker} from '../../test/helpers/broker/index.ts'
+import {type Timing, timeCommands} from './hyperfine.ts'
+import {buildEnv, builds, formatAuthorization, undiciPath} from './subjects.ts'
+import {formatAsMs, formatRatio, formatTable} from './table.ts'
 
 /** The states of the compile cache, each with the shell command that restores it before a run. */
 const cacheStates: Record<string, string> = {

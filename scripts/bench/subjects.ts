@@ -1,8 +1,8 @@
 import {createRequire} from 'node:module'
 import {join} from 'node:path'
 
-import {callApi} from '../../test/helpers/broker/api.js'
-import type {Broker} from '../../test/helpers/broker/index.js'
+import {callApi} from '../../test/helpers/broker/api.ts'
+import type {Broker} from '../../test/helpers/broker/index.ts'
 
 export const program = join(import.meta.dirname, '../../bin/run.cjs')
 

@@ -1,8 +1,8 @@
 // Starts the demo broker, populates it, and runs its clients until `npm stop`, or until the broker exits.
 import {renameSync, writeFileSync} from 'node:fs'
-import {startBroker} from '../../test/helpers/broker/index.js'
-import {findDaemonPid, removeStateFiles, stateFiles} from './state.js'
-import {populate} from './topology.js'
+import {startBroker} from '../../test/helpers/broker/index.ts'
+import {findDaemonPid, removeStateFiles, stateFiles} from './state.ts'
+import {populate} from './topology.ts'
 
 const {rabbitmqctl, tool, exited, stop, ...info} = await startBroker({
   // One demo consumer never acknowledges its messages. By default the broker would close its channel after 30 minutes.

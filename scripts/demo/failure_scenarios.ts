@@ -1,7 +1,7 @@
 // Creates failure scenarios on a broker, for demos and for the tests of `doctor`.
 import {type ChannelModel, connect} from 'amqplib'
-import {callApi} from '../../test/helpers/broker/api.js'
-import {type BrokerInfo, attachBroker as connectTools} from '../../test/helpers/broker/index.js'
+import {callApi} from '../../test/helpers/broker/api.ts'
+import {type BrokerInfo, attachBroker as connectTools} from '../../test/helpers/broker/index.ts'
 
 /** The operations available to a scenario, all within one virtual host. */
 interface ScenarioContext {

@@ -2,12 +2,12 @@ import {spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {mkdirSync, openSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
-import {callApi} from '../../test/helpers/broker/api.js'
-import type {BrokerInfo} from '../../test/helpers/broker/index.js'
-import {locateInstallationOrExit} from '../../test/helpers/broker/locate.js'
-import {createdResources, demoCommands} from './commands.js'
-import {failureScenarios, raiseMemoryAlarm, setUpFailureScenarios} from './failure_scenarios.js'
-import {daemonScript, findDaemonPid, findRunningBroker, removeStateFiles, root, stateFiles, waitUntil} from './state.js'
+import {callApi} from '../../test/helpers/broker/api.ts'
+import type {BrokerInfo} from '../../test/helpers/broker/index.ts'
+import {locateInstallationOrExit} from '../../test/helpers/broker/locate.ts'
+import {createdResources, demoCommands} from './commands.ts'
+import {failureScenarios, raiseMemoryAlarm, setUpFailureScenarios} from './failure_scenarios.ts'
+import {daemonScript, findDaemonPid, findRunningBroker, removeStateFiles, root, stateFiles, waitUntil} from './state.ts'
 
 /** Starts the broker in a detached process, which outlives this one. */
 function startDaemon() {
@@ -18,7 +18,7 @@ function startDaemon() {
   mkdirSync(stateFiles.directory, {recursive: true, mode: 0o700})
   writeFileSync(stateFiles.config, '', {mode: 0o600})
   const log = openSync(stateFiles.log, 'a')
-  const child = spawn(process.execPath, ['--import', 'tsx', daemonScript], {
+  const child = spawn(process.execPath, [daemonScript], {
     cwd: root,
     detached: true,
     stdio: ['ignore', log, log],

@@ -2,7 +2,7 @@ import {existsSync, readFileSync, rmSync} from 'node:fs'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
 import {fileURLToPath} from 'node:url'
-import type {BrokerInfo} from '../../test/helpers/broker/index.js'
+import type {BrokerInfo} from '../../test/helpers/broker/index.ts'
 
 export const root = fileURLToPath(new URL('../..', import.meta.url))
 const stateDirectory = join(root, '.demo')

@@ -1,5 +1,5 @@
 import {existsSync} from 'node:fs'
-import {findDaemonPid, findRunningBroker, removeStateFiles, waitUntil} from './state.js'
+import {findDaemonPid, findRunningBroker, removeStateFiles, waitUntil} from './state.ts'
 
 export async function stop() {
   const pid = findDaemonPid()

@@ -1,7 +1,7 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 import {type Channel, type ChannelModel, connect, type Options} from 'amqplib'
-import {callApi} from '../../test/helpers/broker/api.js'
-import type {BrokerInfo} from '../../test/helpers/broker/index.js'
+import {callApi} from '../../test/helpers/broker/api.ts'
+import type {BrokerInfo} from '../../test/helpers/broker/index.ts'
 
 const vhost = 'demo'
 

@@ -2,12 +2,12 @@ import {appendFileSync, mkdirSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
 
-import {callApi} from '../../test/helpers/broker/api.js'
-import type {Broker} from '../../test/helpers/broker/index.js'
-import {createSimulatedHosts} from '../../test/helpers/broker/simulated_hosts.js'
-import {Terminal} from '../../test/helpers/terminal.js'
-import {renderSvg} from './svg.js'
-import {startTraffic} from './traffic.js'
+import {callApi} from '../../test/helpers/broker/api.ts'
+import type {Broker} from '../../test/helpers/broker/index.ts'
+import {createSimulatedHosts} from '../../test/helpers/broker/simulated_hosts.ts'
+import {Terminal} from '../../test/helpers/terminal.ts'
+import {renderSvg} from './svg.ts'
+import {startTraffic} from './traffic.ts'
 
 const imageDirectory = join(import.meta.dirname, '../../docs/images')
 

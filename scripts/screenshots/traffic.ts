@@ -1,8 +1,8 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 import {type ChannelModel, connect} from 'amqplib'
 
-import {callApi} from '../../test/helpers/broker/api.js'
-import type {BrokerInfo} from '../../test/helpers/broker/index.js'
+import {callApi} from '../../test/helpers/broker/api.ts'
+import type {BrokerInfo} from '../../test/helpers/broker/index.ts'
 
 interface Traffic {
   vhost: string

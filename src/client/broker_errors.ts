@@ -7,7 +7,7 @@ import {
   NoSuchObject,
   ToolError,
   UnsupportedFeature,
-} from '../lib/errors.js'
+} from '../lib/errors.ts'
 
 /** Defines a BrokerError class that takes only a subject. `name` is also its key in a command's `errorTexts`. */
 const defineError = (
@@ -108,11 +108,11 @@ export class AmqpError extends BrokerError {
 }
 
 export class DeleteConditionFailed extends AmqpError {
-  constructor(
-    readonly condition: 'if-empty' | 'if-unused',
-    reason: string,
-  ) {
+  readonly condition: 'if-empty' | 'if-unused'
+
+  constructor(condition: 'if-empty' | 'if-unused', reason: string) {
     super('precondition_failed', reason)
+    this.condition = condition
   }
 }
 

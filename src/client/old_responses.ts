@@ -1,5 +1,5 @@
-import {countsFromStatistics} from '../model/queue.js'
-import {exchangeFlags} from '../model/topology.js'
+import {countsFromStatistics} from '../model/queue.ts'
+import {exchangeFlags} from '../model/topology.ts'
 
 type Fields = Record<string | symbol, unknown>
 

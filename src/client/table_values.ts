@@ -6,9 +6,9 @@
  * See `amqp_table` and `to_amqp_table` in rabbit_misc.erl.
  */
 
-import {mapValues} from '../lib/collections.js'
-import {ToolError} from '../lib/errors.js'
-import {isObject, type Json, type JsonObject} from '../lib/json.js'
+import {mapValues} from '../lib/collections.ts'
+import {ToolError} from '../lib/errors.ts'
+import {isObject, type Json, type JsonObject} from '../lib/json.ts'
 
 const tableFields = ['arguments', 'client_properties']
 

@@ -1,6 +1,6 @@
-import {runsCodeReason, ViaCommand} from '../cli/base/via.js'
-import {assertStreamReference, streamReferenceFlags} from '../cli/flags/node_flags.js'
-import {vhost} from '../cli/parser/flags.js'
+import {runsCodeReason, ViaCommand} from '../cli/base/via.ts'
+import {assertStreamReference, streamReferenceFlags} from '../cli/flags/node_flags.ts'
+import {vhost} from '../cli/parser/flags.ts'
 
 export default class ActivateStreamConsumer extends ViaCommand<typeof ActivateStreamConsumer> {
   static override summary = 'Elect a new active consumer for a stream consumer group'

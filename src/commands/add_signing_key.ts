@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {signingKeysReason, ViaCommand} from '../cli/base/via.js'
-import {assertSigningKey, signingKeyFlags} from '../cli/flags/signing_keys.js'
+import {signingKeysReason, ViaCommand} from '../cli/base/via.ts'
+import {assertSigningKey, signingKeyFlags} from '../cli/flags/signing_keys.ts'
 
 export default class AddSigningKey extends ViaCommand<typeof AddSigningKey> {
   static override summary = 'Add a signing key for OAuth 2 tokens'

@@ -1,14 +1,14 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ActionCommand} from '../cli/base/action.js'
-import {type ErrorTexts, missingPasswordError} from '../cli/errors/error_texts.js'
-import {passwordArg} from '../cli/flags/password.js'
-import {extensionFlags} from '../cli/parser/flags.js'
-import * as users from '../client/api/users/index.js'
-import {UserExists} from '../client/broker_errors.js'
-import {termMap} from '../lib/erlang/term.js'
-import {ToolError, UsageError} from '../lib/errors.js'
-import {isBase64, readPassword} from '../output/prompt.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {type ErrorTexts, missingPasswordError} from '../cli/errors/error_texts.ts'
+import {passwordArg} from '../cli/flags/password.ts'
+import {extensionFlags} from '../cli/parser/flags.ts'
+import * as users from '../client/api/users/index.ts'
+import {UserExists} from '../client/broker_errors.ts'
+import {termMap} from '../lib/erlang/term.ts'
+import {ToolError, UsageError} from '../lib/errors.ts'
+import {isBase64, readPassword} from '../output/prompt.ts'
 
 const formatHint = (tool: string) =>
   `Done. Don't forget to grant the user permissions to some virtual hosts! See '${tool} help set_permissions' to learn more.`

@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ActionCommand} from '../cli/base/action.js'
-import {assertQueueType, defaultQueueTypeFlag} from '../cli/flags/queue_types.js'
-import {parseTags} from '../client/api/session/index.js'
-import * as vhosts from '../client/api/vhosts/index.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {assertQueueType, defaultQueueTypeFlag} from '../cli/flags/queue_types.ts'
+import {parseTags} from '../client/api/session/index.ts'
+import * as vhosts from '../client/api/vhosts/index.ts'
 
 export default class AddVhost extends ActionCommand<typeof AddVhost> {
   static override summary = 'Create a virtual host'

@@ -1,13 +1,13 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../cli/base/api.js'
-import {parseApiPath} from '../cli/flags/api_path.js'
-import {readJsonText} from '../cli/flags/json_file.js'
-import {lastValue} from '../cli/parser/invocation.js'
-import type {Options} from '../cli/parser/tokenize.js'
-import {UsageError} from '../lib/errors.js'
-import {redactSecrets} from '../lib/redact.js'
-import {pluralize} from '../lib/text.js'
+import {ApiCommand} from '../cli/base/api.ts'
+import {parseApiPath} from '../cli/flags/api_path.ts'
+import {readJsonText} from '../cli/flags/json_file.ts'
+import {lastValue} from '../cli/parser/invocation.ts'
+import type {Options} from '../cli/parser/tokenize.ts'
+import {UsageError} from '../lib/errors.ts'
+import {redactSecrets} from '../lib/redact.ts'
+import {pluralize} from '../lib/text.ts'
 
 export default class Api extends ApiCommand<typeof Api> {
   static override isExtension = true

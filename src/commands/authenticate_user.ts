@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {missingPasswordError} from '../cli/errors/error_texts.js'
-import {passwordArg} from '../cli/flags/password.js'
-import * as users from '../client/api/users/index.js'
-import {ToolError} from '../lib/errors.js'
-import {readPassword} from '../output/prompt.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {missingPasswordError} from '../cli/errors/error_texts.ts'
+import {passwordArg} from '../cli/flags/password.ts'
+import * as users from '../client/api/users/index.ts'
+import {ToolError} from '../lib/errors.ts'
+import {readPassword} from '../output/prompt.ts'
 
 /** The broker's reason is hard-coded, because the API does not say why it rejects credentials. */
 const blankPasswordReason =

@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
-import {BaseCommand} from '../cli/base/base.js'
-import {globalFlags, timeout} from '../cli/parser/flags.js'
-import {listCommands} from '../cli/parser/manifest.js'
-import {compareBytes} from '../lib/byte_order.js'
-import {UsageError} from '../lib/errors.js'
-import {machineReadableFormatters} from '../output/formatters/index.js'
+import {BaseCommand} from '../cli/base/base.ts'
+import {globalFlags, timeout} from '../cli/parser/flags.ts'
+import {listCommands} from '../cli/parser/manifest.ts'
+import {compareBytes} from '../lib/byte_order.ts'
+import {UsageError} from '../lib/errors.ts'
+import {machineReadableFormatters} from '../output/formatters/index.ts'
 
 export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   static override summary = 'Print the commands or options that start with a prefix'

@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
-import {WaitCommand} from '../cli/base/wait.js'
-import {timeout} from '../cli/parser/flags.js'
-import * as nodes from '../client/api/nodes/index.js'
-import {ToolError, UsageError} from '../lib/errors.js'
-import {pluralize} from '../lib/text.js'
+import {WaitCommand} from '../cli/base/wait.ts'
+import {timeout} from '../cli/parser/flags.ts'
+import * as nodes from '../client/api/nodes/index.ts'
+import {ToolError, UsageError} from '../lib/errors.ts'
+import {pluralize} from '../lib/text.ts'
 
 export default class AwaitOnlineNodes extends WaitCommand<typeof AwaitOnlineNodes> {
   static override summary = 'Wait until a number of cluster nodes are running'

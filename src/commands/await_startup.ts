@@ -1,8 +1,8 @@
-import {ActionCommand} from '../cli/base/action.js'
-import {waitFor} from '../cli/base/wait.js'
-import * as startup from '../client/api/nodes/startup.js'
-import type {TargetNode} from '../config/resolve.js'
-import {ToolError} from '../lib/errors.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {waitFor} from '../cli/base/wait.ts'
+import * as startup from '../client/api/nodes/startup.ts'
+import type {TargetNode} from '../config/resolve.ts'
+import {ToolError} from '../lib/errors.ts'
 
 export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   static override summary = 'Wait until a node has started and accepts clients'

@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {vhost} from '../cli/parser/flags.js'
-import * as mirrors from '../client/api/queues/mirrors.js'
-import {atom} from '../lib/erlang/term.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {vhost} from '../cli/parser/flags.ts'
+import * as mirrors from '../client/api/queues/mirrors.ts'
+import {atom} from '../lib/erlang/term.ts'
 
 export default class CancelSyncQueue extends ActionCommand<typeof CancelSyncQueue> {
   static override summary = 'Stop synchronising the mirrors of a classic queue (up to RabbitMQ 3.13)'

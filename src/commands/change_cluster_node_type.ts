@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {clusterMembershipReason, ViaCommand} from '../cli/base/via.js'
-import {UsageError} from '../lib/errors.js'
+import {clusterMembershipReason, ViaCommand} from '../cli/base/via.ts'
+import {UsageError} from '../lib/errors.ts'
 
 export default class ChangeClusterNodeType extends ViaCommand<typeof ChangeClusterNodeType> {
   static override summary = 'Change a stopped cluster member to a disc or RAM node'

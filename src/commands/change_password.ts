@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {missingPasswordError, userErrorTexts} from '../cli/errors/error_texts.js'
-import {passwordArg} from '../cli/flags/password.js'
-import * as users from '../client/api/users/index.js'
-import {readPassword} from '../output/prompt.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {missingPasswordError, userErrorTexts} from '../cli/errors/error_texts.ts'
+import {passwordArg} from '../cli/flags/password.ts'
+import * as users from '../client/api/users/index.ts'
+import {readPassword} from '../output/prompt.ts'
 
 export default class ChangePassword extends ActionCommand<typeof ChangePassword> {
   static override summary = "Change a user's password"

@@ -1,8 +1,8 @@
-import {CheckCommand} from '../cli/base/check.js'
-import * as features from '../client/api/features.js'
-import {compareBytes} from '../lib/byte_order.js'
-import {atoms} from '../lib/erlang/term.js'
-import type {CheckResult} from '../output/check_result.js'
+import {CheckCommand} from '../cli/base/check.ts'
+import * as features from '../client/api/features.ts'
+import {compareBytes} from '../lib/byte_order.ts'
+import {atoms} from '../lib/erlang/term.ts'
+import type {CheckResult} from '../output/check_result.ts'
 
 export default class CheckIfAnyDeprecatedFeaturesAreUsed extends CheckCommand<
   typeof CheckIfAnyDeprecatedFeaturesAreUsed

@@ -1,35 +1,35 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../cli/base/api.js'
-import {accessFlags, toAccessOptions} from '../cli/flags/definitions.js'
-import {timeout} from '../cli/parser/flags.js'
-import * as overview from '../client/api/overview.js'
-import * as versions from '../client/api/versions.js'
-import {ToolError, UsageError} from '../lib/errors.js'
-import {formatList, pluralize} from '../lib/text.js'
-import type {AccessOptions} from '../operations/definitions/load/access.js'
-import {readSnapshot} from '../operations/definitions/load/snapshot.js'
-import {ClusterView} from '../operations/diagnostics/cluster_view.js'
-import {type Finding, isError, prependCommandFlags} from '../operations/diagnostics/finding.js'
+import {ApiCommand} from '../cli/base/api.ts'
+import {accessFlags, toAccessOptions} from '../cli/flags/definitions.ts'
+import {timeout} from '../cli/parser/flags.ts'
+import * as overview from '../client/api/overview.ts'
+import * as versions from '../client/api/versions.ts'
+import {ToolError, UsageError} from '../lib/errors.ts'
+import {formatList, pluralize} from '../lib/text.ts'
+import type {AccessOptions} from '../operations/definitions/load/access.ts'
+import {readSnapshot} from '../operations/definitions/load/snapshot.ts'
+import {ClusterView} from '../operations/diagnostics/cluster_view.ts'
+import {type Finding, isError, prependCommandFlags} from '../operations/diagnostics/finding.ts'
 import {
   createFindingStyle,
   findingToJson,
   formatCommand,
   formatFindingSentence,
   formatFindings,
-} from '../operations/diagnostics/text.js'
-import type {PreUpgradeState} from '../operations/diagnostics/upgrade/cluster_state.js'
-import {checkUpgrade, runUpgradeRules} from '../operations/diagnostics/upgrade/index.js'
-import type {UpgradeContext} from '../operations/diagnostics/upgrade/rule.js'
+} from '../operations/diagnostics/text.ts'
+import type {PreUpgradeState} from '../operations/diagnostics/upgrade/cluster_state.ts'
+import {checkUpgrade, runUpgradeRules} from '../operations/diagnostics/upgrade/index.ts'
+import type {UpgradeContext} from '../operations/diagnostics/upgrade/rule.ts'
 import {
   findNextVersion,
   findUpgradePath,
   isKnownVersion,
   knownSeries,
   oldestSeries,
-} from '../operations/diagnostics/upgrade/versions.js'
-import {fromJson} from '../output/columns.js'
-import type {Context} from '../output/context.js'
+} from '../operations/diagnostics/upgrade/versions.ts'
+import {fromJson} from '../output/columns.ts'
+import type {Context} from '../output/context.ts'
 
 type Upgrade = Pick<UpgradeContext, 'from' | 'to' | 'path'>
 

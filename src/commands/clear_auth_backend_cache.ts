@@ -1,4 +1,4 @@
-import {runsCodeReason, ViaCommand} from '../cli/base/via.js'
+import {runsCodeReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class ClearAuthBackendCache extends ViaCommand<typeof ClearAuthBackendCache> {
   static override summary = 'Clear the cache of authentication results'

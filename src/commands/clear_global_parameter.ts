@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {ifExistsFlag} from '../cli/parser/flags.js'
-import * as parameters from '../client/api/parameters.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {ifExistsFlag} from '../cli/parser/flags.ts'
+import * as parameters from '../client/api/parameters.ts'
 
 export default class ClearGlobalParameter extends ActionCommand<typeof ClearGlobalParameter> {
   static override summary = 'Delete a global runtime parameter'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {ifExistsFlag, vhost} from '../cli/parser/flags.js'
-import * as policies from '../client/api/policies/index.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {ifExistsFlag, vhost} from '../cli/parser/flags.ts'
+import * as policies from '../client/api/policies/index.ts'
 
 export default class ClearOperatorPolicy extends ActionCommand<typeof ClearOperatorPolicy> {
   static override summary = 'Delete an operator policy'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {ifExistsFlag, vhost} from '../cli/parser/flags.js'
-import * as parameters from '../client/api/parameters.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {ifExistsFlag, vhost} from '../cli/parser/flags.ts'
+import * as parameters from '../client/api/parameters.ts'
 
 export default class ClearParameter extends ActionCommand<typeof ClearParameter> {
   static override summary = 'Delete a runtime parameter of a component'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {ifExistsFlag} from '../cli/parser/flags.js'
-import * as users from '../client/api/users/index.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {ifExistsFlag} from '../cli/parser/flags.ts'
+import * as users from '../client/api/users/index.ts'
 
 export default class ClearPassword extends ActionCommand<typeof ClearPassword> {
   static override summary = "Remove a user's password"

@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
-import {RemovalCommand} from '../cli/base/removal.js'
-import {type ListedPolicy, policyColumns, stringifyDefinitions} from '../cli/flags/policies.js'
-import {bulkFlags, bulkVhostsFlag, ifExistsFlag, vhost} from '../cli/parser/flags.js'
-import * as policies from '../client/api/policies/index.js'
-import type {HttpClient} from '../client/http/client.js'
+import {RemovalCommand} from '../cli/base/removal.ts'
+import {type ListedPolicy, policyColumns, stringifyDefinitions} from '../cli/flags/policies.ts'
+import {bulkFlags, bulkVhostsFlag, ifExistsFlag, vhost} from '../cli/parser/flags.ts'
+import * as policies from '../client/api/policies/index.ts'
+import type {HttpClient} from '../client/http/client.ts'
 
 export default class ClearPolicy extends RemovalCommand<typeof ClearPolicy, ListedPolicy> {
   static override summary = 'Delete a policy'

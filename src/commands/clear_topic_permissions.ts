@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {permissionErrorTexts} from '../cli/errors/error_texts.js'
-import {ifExistsFlag, vhost} from '../cli/parser/flags.js'
-import * as permissions from '../client/api/permissions/index.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {permissionErrorTexts} from '../cli/errors/error_texts.ts'
+import {ifExistsFlag, vhost} from '../cli/parser/flags.ts'
+import * as permissions from '../client/api/permissions/index.ts'
 
 export default class ClearTopicPermissions extends ActionCommand<typeof ClearTopicPermissions> {
   static override summary = "Remove a user's topic permissions, for one exchange or for all"

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {ifExistsFlag} from '../cli/parser/flags.js'
-import * as limits from '../client/api/limits.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {ifExistsFlag} from '../cli/parser/flags.ts'
+import * as limits from '../client/api/limits.ts'
 
 export default class ClearUserLimits extends ActionCommand<typeof ClearUserLimits> {
   static override summary = 'Remove one limit or all limits of a user'

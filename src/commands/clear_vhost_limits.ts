@@ -1,6 +1,6 @@
-import {ActionCommand} from '../cli/base/action.js'
-import {ifExistsFlag, vhost} from '../cli/parser/flags.js'
-import * as limits from '../client/api/limits.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {ifExistsFlag, vhost} from '../cli/parser/flags.ts'
+import * as limits from '../client/api/limits.ts'
 
 export default class ClearVhostLimits extends ActionCommand<typeof ClearVhostLimits> {
   static override summary = 'Remove the limits of a virtual host'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {prepareCloseReason} from '../cli/flags/close_reason.js'
-import * as connections from '../client/api/connections/index.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {prepareCloseReason} from '../cli/flags/close_reason.ts'
+import * as connections from '../client/api/connections/index.ts'
 
 export default class CloseAllUserConnections extends ActionCommand<typeof CloseAllUserConnections> {
   static override summary = 'Close all connections of a user'

@@ -1,8 +1,8 @@
-import {StatusCommand} from '../cli/base/status.js'
-import {timeout, watchFlag} from '../cli/parser/flags.js'
-import {ClusterReport} from '../cli/views/cluster_status.js'
-import {describeUnreported, printReport} from '../cli/views/node_report.js'
-import * as cluster from '../client/api/cluster.js'
+import {StatusCommand} from '../cli/base/status.ts'
+import {timeout, watchFlag} from '../cli/parser/flags.ts'
+import {ClusterReport} from '../cli/views/cluster_status.ts'
+import {describeUnreported, printReport} from '../cli/views/node_report.ts'
+import * as cluster from '../client/api/cluster.ts'
 
 export default class ClusterStatus extends StatusCommand<typeof ClusterStatus> {
   static override summary = 'Show cluster members, alarms and network partitions'

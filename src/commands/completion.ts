@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 
-import {BaseCommand} from '../cli/base/base.js'
-import {completionScripts, type Shell} from '../cli/completion/scripts.js'
-import {identifyTool} from '../cli/parser/tools.js'
-import {UsageError} from '../lib/errors.js'
+import {BaseCommand} from '../cli/base/base.ts'
+import {completionScripts, type Shell} from '../cli/completion/scripts.ts'
+import {identifyTool} from '../cli/parser/tools.ts'
+import {UsageError} from '../lib/errors.ts'
 
 export default class Completion extends BaseCommand<typeof Completion> {
   static override isExtension = true

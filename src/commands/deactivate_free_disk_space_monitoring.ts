@@ -1,6 +1,6 @@
-import {nodeSettingReason, ViaCommand} from '../cli/base/via.js'
-import {unitFlag} from '../cli/flags/node_flags.js'
-import {timeout} from '../cli/parser/flags.js'
+import {nodeSettingReason, ViaCommand} from '../cli/base/via.ts'
+import {unitFlag} from '../cli/flags/node_flags.ts'
+import {timeout} from '../cli/parser/flags.ts'
 
 export default class DeactivateFreeDiskSpaceMonitoring extends ViaCommand<typeof DeactivateFreeDiskSpaceMonitoring> {
   static override summary = 'Stop monitoring the free disk space of the node'

@@ -1,8 +1,8 @@
-import {ActionCommand} from '../cli/base/action.js'
-import {bindingArgs, bindingFlags, describeBinding, parseBinding} from '../cli/flags/bindings.js'
-import * as bindings from '../client/api/bindings/index.js'
-import {prefetch} from '../lib/parallel.js'
-import {createWithoutImport} from '../operations/state/topic_bindings.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {bindingArgs, bindingFlags, describeBinding, parseBinding} from '../cli/flags/bindings.ts'
+import * as bindings from '../client/api/bindings/index.ts'
+import {prefetch} from '../lib/parallel.ts'
+import {createWithoutImport} from '../operations/state/topic_bindings.ts'
 
 export default class DeclareBinding extends ActionCommand<typeof DeclareBinding> {
   static override isExtension = true

@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ActionCommand} from '../cli/base/action.js'
-import {declarationFlags, parsePairs} from '../cli/flags/pairs.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
-import {declare} from '../operations/definitions/apply/declare.js'
-import {exchange} from '../operations/definitions/kinds/exchanges.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {declarationFlags, parsePairs} from '../cli/flags/pairs.ts'
+import {timeout, vhost} from '../cli/parser/flags.ts'
+import {declare} from '../operations/definitions/apply/declare.ts'
+import {exchange} from '../operations/definitions/kinds/exchanges.ts'
 
 export default class DeclareExchange extends ActionCommand<typeof DeclareExchange> {
   static override isExtension = true

@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {declareLinkExits, declareLinkFlags, toLinkValue, upstreamSettings} from '../cli/flags/links.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
-import {declareLink} from '../operations/links/declare.js'
-import {upstream} from '../operations/links/upstream.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {declareLinkExits, declareLinkFlags, toLinkValue, upstreamSettings} from '../cli/flags/links.ts'
+import {timeout, vhost} from '../cli/parser/flags.ts'
+import {declareLink} from '../operations/links/declare.ts'
+import {upstream} from '../operations/links/upstream.ts'
 
 export default class DeclareFederationUpstream extends ActionCommand<typeof DeclareFederationUpstream> {
   static override isExtension = true

@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ActionCommand} from '../cli/base/action.js'
-import {declarationFlags, parsePairs} from '../cli/flags/pairs.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
-import {declare} from '../operations/definitions/apply/declare.js'
-import {queue} from '../operations/definitions/kinds/queues.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {declarationFlags, parsePairs} from '../cli/flags/pairs.ts'
+import {timeout, vhost} from '../cli/parser/flags.ts'
+import {declare} from '../operations/definitions/apply/declare.ts'
+import {queue} from '../operations/definitions/kinds/queues.ts'
 
 export default class DeclareQueue extends ActionCommand<typeof DeclareQueue> {
   static override isExtension = true

@@ -1,11 +1,11 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {declareLinkExits, declareLinkFlags, shovelSettings, toShovelValue, validateShovel} from '../cli/flags/links.js'
-import {offsetFlag} from '../cli/flags/stream_offset.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
-import {declareLink} from '../operations/links/declare.js'
-import {shovel} from '../operations/links/shovel.js'
-import {startAtOffset} from '../operations/links/stream_source.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {declareLinkExits, declareLinkFlags, shovelSettings, toShovelValue, validateShovel} from '../cli/flags/links.ts'
+import {offsetFlag} from '../cli/flags/stream_offset.ts'
+import {timeout, vhost} from '../cli/parser/flags.ts'
+import {declareLink} from '../operations/links/declare.ts'
+import {shovel} from '../operations/links/shovel.ts'
+import {startAtOffset} from '../operations/links/stream_source.ts'
 
 export default class DeclareShovel extends ActionCommand<typeof DeclareShovel> {
   static override isExtension = true

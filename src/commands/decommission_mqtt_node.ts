@@ -1,5 +1,5 @@
 import * as Args from '@oclif/core/args'
-import {clusterMembershipReason, ViaCommand} from '../cli/base/via.js'
+import {clusterMembershipReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class DecommissionMqttNode extends ViaCommand<typeof DecommissionMqttNode> {
   static override summary = 'Remove a node from the group that tracks MQTT client IDs'

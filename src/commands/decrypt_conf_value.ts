@@ -1,6 +1,6 @@
-import {CipherCommand, cipherArgs, createDecryption} from '../cli/base/cipher.js'
-import {extractCiphertext} from '../cli/encryption/ciphers.js'
-import {parseLiteralTerm} from '../lib/erlang/parse.js'
+import {CipherCommand, cipherArgs, createDecryption} from '../cli/base/cipher.ts'
+import {extractCiphertext} from '../cli/encryption/ciphers.ts'
+import {parseLiteralTerm} from '../lib/erlang/parse.ts'
 
 const prefix = 'encrypted:'
 

@@ -1,11 +1,11 @@
-import {ActionCommand} from '../cli/base/action.js'
-import {bindingArgs, bindingFlags, describeBinding, parseBinding} from '../cli/flags/bindings.js'
-import {ifExistsFlag} from '../cli/parser/flags.js'
-import * as bindings from '../client/api/bindings/index.js'
-import {keepTopicGrants} from '../client/api/permissions/topic_retention.js'
-import * as queues from '../client/api/queues/index.js'
-import {NoSuchObject, ToolError} from '../lib/errors.js'
-import {findTopicGrantLoss} from '../operations/state/topic_grants.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {bindingArgs, bindingFlags, describeBinding, parseBinding} from '../cli/flags/bindings.ts'
+import {ifExistsFlag} from '../cli/parser/flags.ts'
+import * as bindings from '../client/api/bindings/index.ts'
+import {keepTopicGrants} from '../client/api/permissions/topic_retention.ts'
+import * as queues from '../client/api/queues/index.ts'
+import {NoSuchObject, ToolError} from '../lib/errors.ts'
+import {findTopicGrantLoss} from '../operations/state/topic_grants.ts'
 
 export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
   static override isExtension = true

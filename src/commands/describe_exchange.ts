@@ -1,12 +1,12 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../cli/base/api.js'
-import {pairsFlag, parsePairs} from '../cli/flags/pairs.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
-import {UsageError} from '../lib/errors.js'
-import {describeExchange} from '../operations/diagnostics/exchange.js'
-import {exchangeDescriptionToJson, formatExchangeDescription} from '../operations/diagnostics/exchange_text.js'
-import {fromJson} from '../output/columns.js'
+import {ApiCommand} from '../cli/base/api.ts'
+import {pairsFlag, parsePairs} from '../cli/flags/pairs.ts'
+import {timeout, vhost} from '../cli/parser/flags.ts'
+import {UsageError} from '../lib/errors.ts'
+import {describeExchange} from '../operations/diagnostics/exchange.ts'
+import {exchangeDescriptionToJson, formatExchangeDescription} from '../operations/diagnostics/exchange_text.ts'
+import {fromJson} from '../output/columns.ts'
 
 export default class DescribeExchange extends ApiCommand<typeof DescribeExchange> {
   static override isExtension = true

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import * as vhosts from '../client/api/vhosts/index.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import * as vhosts from '../client/api/vhosts/index.ts'
 
 export default class DisableVhostDeletionProtection extends ActionCommand<typeof DisableVhostDeletionProtection> {
   static override summary = 'Allow the deletion of a protected virtual host (from RabbitMQ 4.0.6 on)'

@@ -1,22 +1,22 @@
 import * as Flags from '@oclif/core/flags'
-import {ConfigCommand} from '../cli/base/config.js'
-import {parseIgnoredRules} from '../cli/flags/ignored_rules.js'
-import {repeatable} from '../cli/parser/flags.js'
-import {describeIgnored, toDoctorStatus} from '../cli/views/doctor_status.js'
-import * as session from '../client/api/session/index.js'
-import {checkFilePermissions} from '../config/check.js'
-import {connect} from '../config/connect.js'
-import {resolveSettings, type Settings} from '../config/resolve.js'
-import {groupBy} from '../lib/collections.js'
-import {TooLarge, ToolError} from '../lib/errors.js'
-import {omitLoginArgs} from '../lib/login_args.js'
-import {prefetch} from '../lib/parallel.js'
-import {pluralize} from '../lib/text.js'
-import {accessRules, checkAccess} from '../operations/diagnostics/access.js'
-import {addActivity} from '../operations/diagnostics/activity.js'
-import {ClusterView} from '../operations/diagnostics/cluster_view.js'
-import {type ConnectivityResult, warningResult} from '../operations/diagnostics/connectivity/check_results.js'
-import {checkEndpoint} from '../operations/diagnostics/connectivity/endpoint.js'
+import {ConfigCommand} from '../cli/base/config.ts'
+import {parseIgnoredRules} from '../cli/flags/ignored_rules.ts'
+import {repeatable} from '../cli/parser/flags.ts'
+import {describeIgnored, toDoctorStatus} from '../cli/views/doctor_status.ts'
+import * as session from '../client/api/session/index.ts'
+import {checkFilePermissions} from '../config/check.ts'
+import {connect} from '../config/connect.ts'
+import {resolveSettings, type Settings} from '../config/resolve.ts'
+import {groupBy} from '../lib/collections.ts'
+import {TooLarge, ToolError} from '../lib/errors.ts'
+import {omitLoginArgs} from '../lib/login_args.ts'
+import {prefetch} from '../lib/parallel.ts'
+import {pluralize} from '../lib/text.ts'
+import {accessRules, checkAccess} from '../operations/diagnostics/access.ts'
+import {addActivity} from '../operations/diagnostics/activity.ts'
+import {ClusterView} from '../operations/diagnostics/cluster_view.ts'
+import {type ConnectivityResult, warningResult} from '../operations/diagnostics/connectivity/check_results.ts'
+import {checkEndpoint} from '../operations/diagnostics/connectivity/endpoint.ts'
 import {
   type Finding,
   type IgnoreTest,
@@ -25,26 +25,26 @@ import {
   mergeFindings,
   prependCommandFlags,
   runRules,
-} from '../operations/diagnostics/finding.js'
-import {healthRules} from '../operations/diagnostics/health/index.js'
+} from '../operations/diagnostics/finding.ts'
+import {healthRules} from '../operations/diagnostics/health/index.ts'
 import {
   createFindingStyle,
   findingToJson,
   formatFindingSentence,
   formatFindingsBySeverity,
-} from '../operations/diagnostics/text.js'
-import {findInterrupted, interruptionRules, selectLeftoverMessages} from '../operations/replace/interrupted.js'
-import {measureChurn} from '../operations/snapshot/churn.js'
-import {createLimitLoader} from '../operations/snapshot/limits.js'
-import {createLinkParameterLoader} from '../operations/snapshot/link_parameters.js'
-import {fetchLinks, withLinks} from '../operations/snapshot/links.js'
-import {mapSnapshots, type Snapshot} from '../operations/snapshot/snapshot.js'
-import {listIdlyTracedVhosts} from '../operations/snapshot/tracing.js'
-import {mayBeInUse} from '../operations/temporary.js'
-import {colorizeCell} from '../output/colors.js'
-import {fromJson} from '../output/columns.js'
-import {formatDescriptionList, getWrapWidth} from '../output/description_list.js'
-import type {Output} from '../output/io.js'
+} from '../operations/diagnostics/text.ts'
+import {findInterrupted, interruptionRules, selectLeftoverMessages} from '../operations/replace/interrupted.ts'
+import {measureChurn} from '../operations/snapshot/churn.ts'
+import {createLimitLoader} from '../operations/snapshot/limits.ts'
+import {createLinkParameterLoader} from '../operations/snapshot/link_parameters.ts'
+import {fetchLinks, withLinks} from '../operations/snapshot/links.ts'
+import {mapSnapshots, type Snapshot} from '../operations/snapshot/snapshot.ts'
+import {listIdlyTracedVhosts} from '../operations/snapshot/tracing.ts'
+import {mayBeInUse} from '../operations/temporary.ts'
+import {colorizeCell} from '../output/colors.ts'
+import {fromJson} from '../output/columns.ts'
+import {formatDescriptionList, getWrapWidth} from '../output/description_list.ts'
+import type {Output} from '../output/io.ts'
 
 /** The result of one check of an API endpoint or, if `endpoint` is empty, of the configuration file. */
 interface Check extends ConnectivityResult {

@@ -1,11 +1,11 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ActionCommand} from '../cli/base/action.js'
-import * as features from '../client/api/features.js'
-import * as nodeVersions from '../client/api/nodes/versions.js'
-import {nodeSupports} from '../client/api/versions.js'
-import {FeatureFlagUnsupported} from '../client/broker_errors.js'
-import {ignoreError, ToolError, UsageError} from '../lib/errors.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import * as features from '../client/api/features.ts'
+import * as nodeVersions from '../client/api/nodes/versions.ts'
+import {nodeSupports} from '../client/api/versions.ts'
+import {FeatureFlagUnsupported} from '../client/broker_errors.ts'
+import {ignoreError, ToolError, UsageError} from '../lib/errors.ts'
 
 export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatureFlag> {
   static override summary = 'Enable a feature flag, or all stable ones'

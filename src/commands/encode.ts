@@ -1,6 +1,6 @@
-import {CipherCommand, encryption} from '../cli/base/cipher.js'
-import {printLocalResult} from '../cli/views/local_result.js'
-import {atom, Tuple, termMap} from '../lib/erlang/term.js'
+import {CipherCommand, encryption} from '../cli/base/cipher.ts'
+import {printLocalResult} from '../cli/views/local_result.ts'
+import {atom, Tuple, termMap} from '../lib/erlang/term.ts'
 
 export default class Encode extends CipherCommand {
   static override summary = 'Encrypt a value for advanced.config'

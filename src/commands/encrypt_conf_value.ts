@@ -1,5 +1,5 @@
-import {CipherCommand, encryption} from '../cli/base/cipher.js'
-import {printLocalResult} from '../cli/views/local_result.js'
+import {CipherCommand, encryption} from '../cli/base/cipher.ts'
+import {printLocalResult} from '../cli/views/local_result.ts'
 
 export default class EncryptConfValue extends CipherCommand {
   static override summary = 'Encrypt a value for rabbitmq.conf'

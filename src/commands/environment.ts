@@ -1,6 +1,6 @@
-import {StatusCommand} from '../cli/base/status.js'
-import * as environment from '../client/api/nodes/environment.js'
-import {charlistsToBinaries, parseTerm} from '../lib/erlang/parse.js'
+import {StatusCommand} from '../cli/base/status.ts'
+import * as environment from '../client/api/nodes/environment.ts'
+import {charlistsToBinaries, parseTerm} from '../lib/erlang/parse.ts'
 
 export default class Environment extends StatusCommand<typeof Environment> {
   static override summary = 'Print the application environment of a node as Erlang terms'

@@ -1,5 +1,5 @@
 import * as Args from '@oclif/core/args'
-import {runsCodeReason, ViaCommand} from '../cli/base/via.js'
+import {runsCodeReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class Eval extends ViaCommand<typeof Eval> {
   static override summary = 'Evaluate an Erlang expression on the node'

@@ -1,5 +1,5 @@
 import * as Args from '@oclif/core/args'
-import {runsCodeReason, ViaCommand} from '../cli/base/via.js'
+import {runsCodeReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class EvalFile extends ViaCommand<typeof EvalFile> {
   static override summary = 'Evaluate a file of Erlang expressions on the node'

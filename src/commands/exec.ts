@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../cli/base/via.js'
-import {offlineFlag} from '../cli/flags/node_flags.js'
+import {ViaCommand} from '../cli/base/via.ts'
+import {offlineFlag} from '../cli/flags/node_flags.ts'
 
 export default class Exec extends ViaCommand<typeof Exec> {
   static override summary = "Evaluate an Elixir expression in the node's CLI tool"

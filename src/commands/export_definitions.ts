@@ -1,21 +1,21 @@
 import {dirname} from 'node:path'
 
 import * as Args from '@oclif/core/args'
-import {ApiCommand} from '../cli/base/api.js'
+import {ApiCommand} from '../cli/base/api.ts'
 import {
   assertJsonFormat,
   assertPathExists,
   assertWritableFile,
   formatFlag,
   writeDefinitionsText,
-} from '../cli/flags/definition_files.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
-import * as definitions from '../client/api/definitions/export.js'
-import {jsonToTerm} from '../lib/erlang/term.js'
-import {parse} from '../lib/json.js'
-import {withoutOwnItems} from '../operations/exports/own_objects.js'
-import {assertNoReplacement} from '../operations/exports/unfinished_replacements.js'
-import {fetchJournalParameters} from '../operations/replace/journal.js'
+} from '../cli/flags/definition_files.ts'
+import {timeout, vhost} from '../cli/parser/flags.ts'
+import * as definitions from '../client/api/definitions/export.ts'
+import {jsonToTerm} from '../lib/erlang/term.ts'
+import {parse} from '../lib/json.ts'
+import {withoutOwnItems} from '../operations/exports/own_objects.ts'
+import {assertNoReplacement} from '../operations/exports/unfinished_replacements.ts'
+import {fetchJournalParameters} from '../operations/replace/journal.ts'
 
 export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitions> {
   static override summary = 'Export users, virtual hosts, queues and all other definitions to a file'

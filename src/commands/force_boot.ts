@@ -1,4 +1,4 @@
-import {nodeFilesReason, ViaCommand} from '../cli/base/via.js'
+import {nodeFilesReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class ForceBoot extends ViaCommand<typeof ForceBoot> {
   static override summary = 'Let a node start next time without waiting for the other members'

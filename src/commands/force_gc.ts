@@ -1,5 +1,5 @@
-import {runsCodeReason, ViaCommand} from '../cli/base/via.js'
-import {timeout} from '../cli/parser/flags.js'
+import {runsCodeReason, ViaCommand} from '../cli/base/via.ts'
+import {timeout} from '../cli/parser/flags.ts'
 
 export default class ForceGc extends ViaCommand<typeof ForceGc> {
   static override summary = 'Run garbage collection on all processes of the node'

@@ -1,4 +1,4 @@
-import {clusterMembershipReason, ViaCommand} from '../cli/base/via.js'
+import {clusterMembershipReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class ForceReset extends ViaCommand<typeof ForceReset> {
   static override summary = 'Delete all data on a node without contacting its cluster; run stop_app first'

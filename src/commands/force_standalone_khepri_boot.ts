@@ -1,4 +1,4 @@
-import {nodeFilesReason, ViaCommand} from '../cli/base/via.js'
+import {nodeFilesReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class ForceStandaloneKhepriBoot extends ViaCommand<typeof ForceStandaloneKhepriBoot> {
   static override summary = 'Boot a stopped cluster member as a standalone node'

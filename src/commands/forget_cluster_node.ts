@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {clusterMembershipReason, ViaCommand} from '../cli/base/via.js'
+import {clusterMembershipReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class ForgetClusterNode extends ViaCommand<typeof ForgetClusterNode> {
   static override summary = 'Remove a stopped node from the cluster'

@@ -1,6 +1,6 @@
-import {CheckCommand} from '../cli/base/check.js'
-import * as health from '../client/api/health.js'
-import type {CheckResult} from '../output/check_result.js'
+import {CheckCommand} from '../cli/base/check.ts'
+import * as health from '../client/api/health.ts'
+import type {CheckResult} from '../output/check_result.ts'
 
 export default class HasReachedTargetClusterSize extends CheckCommand<typeof HasReachedTargetClusterSize> {
   static override summary = 'Fail if the cluster has not reached its target size'

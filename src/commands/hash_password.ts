@@ -1,9 +1,9 @@
 import * as Flags from '@oclif/core/flags'
-import {BaseCommand} from '../cli/base/base.js'
-import {passwordArg} from '../cli/flags/password.js'
-import {ToolError, UsageError} from '../lib/errors.js'
-import {hashAlgorithms, hashPassword} from '../model/password_hashes.js'
-import {readPassword} from '../output/prompt.js'
+import {BaseCommand} from '../cli/base/base.ts'
+import {passwordArg} from '../cli/flags/password.ts'
+import {ToolError, UsageError} from '../lib/errors.ts'
+import {hashAlgorithms, hashPassword} from '../model/password_hashes.ts'
+import {readPassword} from '../output/prompt.ts'
 
 /** Accepts the spellings of rabbitmqctl, such as `SHA-256` and `pbkdf2-sha256`. */
 function parseAlgorithm(name: string) {

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {nodeFilesReason, ViaCommand} from '../cli/base/via.js'
-import {UsageError} from '../lib/errors.js'
+import {nodeFilesReason, ViaCommand} from '../cli/base/via.ts'
+import {UsageError} from '../lib/errors.ts'
 
 export default class HipeCompile extends ViaCommand<typeof HipeCompile> {
   static override summary = 'Compile RabbitMQ to native code; does nothing from 3.8 on'

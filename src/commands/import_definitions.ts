@@ -1,28 +1,28 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../cli/base/api.js'
+import {ApiCommand} from '../cli/base/api.ts'
 import {
   assertJsonFormat,
   assertPathExists,
   formatFlag,
   parseDefinitions,
   readDefinitionsText,
-} from '../cli/flags/definition_files.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
-import * as definitions from '../client/api/definitions/import.js'
-import {getItems, selectVhost} from '../client/api/definitions/items.js'
-import {parseTags} from '../client/api/session/index.js'
-import {nodeSupports} from '../client/api/versions.js'
-import * as vhosts from '../client/api/vhosts/index.js'
-import {termMap} from '../lib/erlang/term.js'
-import {ToolError} from '../lib/errors.js'
-import {isObject, type JsonObject} from '../lib/json.js'
-import {pluralize} from '../lib/text.js'
-import {describeMistakenTags} from '../model/user_tags.js'
-import {withoutOwnItems} from '../operations/exports/own_objects.js'
-import {assertNoReplacement} from '../operations/exports/unfinished_replacements.js'
-import {assertNoForeignUri} from '../operations/state/link_uris.js'
-import {renameOnlyVhost} from '../operations/state/vhost_export.js'
+} from '../cli/flags/definition_files.ts'
+import {timeout, vhost} from '../cli/parser/flags.ts'
+import * as definitions from '../client/api/definitions/import.ts'
+import {getItems, selectVhost} from '../client/api/definitions/items.ts'
+import {parseTags} from '../client/api/session/index.ts'
+import {nodeSupports} from '../client/api/versions.ts'
+import * as vhosts from '../client/api/vhosts/index.ts'
+import {termMap} from '../lib/erlang/term.ts'
+import {ToolError} from '../lib/errors.ts'
+import {isObject, type JsonObject} from '../lib/json.ts'
+import {pluralize} from '../lib/text.ts'
+import {describeMistakenTags} from '../model/user_tags.ts'
+import {withoutOwnItems} from '../operations/exports/own_objects.ts'
+import {assertNoReplacement} from '../operations/exports/unfinished_replacements.ts'
+import {assertNoForeignUri} from '../operations/state/link_uris.ts'
+import {renameOnlyVhost} from '../operations/state/vhost_export.ts'
 
 export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitions> {
   static override summary = 'Import definitions from a file'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {clusterMembershipReason, ViaCommand} from '../cli/base/via.js'
-import {UsageError} from '../lib/errors.js'
+import {clusterMembershipReason, ViaCommand} from '../cli/base/via.ts'
+import {UsageError} from '../lib/errors.ts'
 
 export default class JoinCluster extends ViaCommand<typeof JoinCluster> {
   static override summary = 'Join a node to a cluster'

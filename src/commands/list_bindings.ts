@@ -1,9 +1,9 @@
-import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
-import * as bindings from '../client/api/bindings/index.js'
-import {atom} from '../lib/erlang/term.js'
-import type {Binding} from '../model/topology.js'
-import {type Columns, column, fromAtoms, tableColumn} from '../output/columns.js'
+import {columnArgs, ListCommand} from '../cli/base/list.ts'
+import {timeout, vhost} from '../cli/parser/flags.ts'
+import * as bindings from '../client/api/bindings/index.ts'
+import {atom} from '../lib/erlang/term.ts'
+import type {Binding} from '../model/topology.ts'
+import {type Columns, column, fromAtoms, tableColumn} from '../output/columns.ts'
 
 export default class ListBindings extends ListCommand<typeof ListBindings, Binding> {
   static override summary = 'List bindings, including those of the default exchange'

@@ -1,5 +1,5 @@
-import {runtimeStateReason, ViaCommand} from '../cli/base/via.js'
-import {timeout} from '../cli/parser/flags.js'
+import {runtimeStateReason, ViaCommand} from '../cli/base/via.ts'
+import {timeout} from '../cli/parser/flags.ts'
 
 export default class ListChannelInterceptors extends ViaCommand<typeof ListChannelInterceptors> {
   static override summary = 'List channel interceptors in priority order'

@@ -1,10 +1,10 @@
-import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {assertNoHiddenClient} from '../cli/lists/hidden_clients.js'
-import {encodeConnectionName} from '../cli/views/connection_names.js'
-import * as channels from '../client/api/channels.js'
-import {listWithSharedNames, withClientNames} from '../client/api/connections/index.js'
-import {withZeroRates} from '../client/api/statistics.js'
-import {toNaturalSortKey} from '../lib/byte_order.js'
+import {columnArgs, ListCommand} from '../cli/base/list.ts'
+import {assertNoHiddenClient} from '../cli/lists/hidden_clients.ts'
+import {encodeConnectionName} from '../cli/views/connection_names.ts'
+import * as channels from '../client/api/channels.ts'
+import {listWithSharedNames, withClientNames} from '../client/api/connections/index.ts'
+import {withZeroRates} from '../client/api/statistics.ts'
+import {toNaturalSortKey} from '../lib/byte_order.ts'
 import {
   type Columns,
   displayAs,
@@ -15,7 +15,7 @@ import {
   paths,
   pidColumn,
   pidSubstitute,
-} from '../output/columns.js'
+} from '../output/columns.ts'
 
 type Channel = channels.Channel
 

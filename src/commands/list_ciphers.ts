@@ -1,7 +1,7 @@
-import {BaseCommand} from '../cli/base/base.js'
-import {listUsableCiphers} from '../cli/encryption/ciphers.js'
-import {printLocalResult} from '../cli/views/local_result.js'
-import {atoms} from '../lib/erlang/term.js'
+import {BaseCommand} from '../cli/base/base.ts'
+import {listUsableCiphers} from '../cli/encryption/ciphers.ts'
+import {printLocalResult} from '../cli/views/local_result.ts'
+import {atoms} from '../lib/erlang/term.ts'
 
 export default class ListCiphers extends BaseCommand<typeof ListCiphers> {
   static override summary = 'List the ciphers that encode and decode support'

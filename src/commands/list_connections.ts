@@ -1,8 +1,8 @@
-import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {assertNoHiddenClient} from '../cli/lists/hidden_clients.js'
-import {amqpConnectionColumns} from '../cli/views/connections.js'
-import * as connections from '../client/api/connections/index.js'
-import {toNaturalSortKey} from '../lib/byte_order.js'
+import {columnArgs, ListCommand} from '../cli/base/list.ts'
+import {assertNoHiddenClient} from '../cli/lists/hidden_clients.ts'
+import {amqpConnectionColumns} from '../cli/views/connections.ts'
+import * as connections from '../client/api/connections/index.ts'
+import {toNaturalSortKey} from '../lib/byte_order.ts'
 
 export default class ListConnections extends ListCommand<typeof ListConnections, connections.Connection> {
   static override summary = 'List AMQP connections and their properties'

@@ -1,10 +1,10 @@
-import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
-import {withClientNames} from '../client/api/connections/index.js'
-import type {Consumer} from '../client/api/consumers.js'
-import * as consumers from '../client/api/consumers.js'
-import {awaitConsumers} from '../client/api/new_consumers.js'
-import {type Columns, column, extension, fields, fromAtoms, paths, pidColumn, tableColumn} from '../output/columns.js'
+import {columnArgs, ListCommand} from '../cli/base/list.ts'
+import {timeout, vhost} from '../cli/parser/flags.ts'
+import {withClientNames} from '../client/api/connections/index.ts'
+import type {Consumer} from '../client/api/consumers.ts'
+import * as consumers from '../client/api/consumers.ts'
+import {awaitConsumers} from '../client/api/new_consumers.ts'
+import {type Columns, column, extension, fields, fromAtoms, paths, pidColumn, tableColumn} from '../output/columns.ts'
 
 /** The columns, in the same order as in rabbitmqctl. */
 const consumerColumns = {

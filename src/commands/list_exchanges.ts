@@ -1,8 +1,8 @@
-import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
-import {exchangeColumns} from '../cli/views/exchanges.js'
-import * as exchanges from '../client/api/exchanges/index.js'
-import type {Exchange} from '../model/topology.js'
+import {columnArgs, ListCommand} from '../cli/base/list.ts'
+import {timeout, vhost} from '../cli/parser/flags.ts'
+import {exchangeColumns} from '../cli/views/exchanges.ts'
+import * as exchanges from '../client/api/exchanges/index.ts'
+import type {Exchange} from '../model/topology.ts'
 
 export default class ListExchanges extends ListCommand<typeof ListExchanges, Exchange> {
   static override summary = 'List exchanges and their properties'

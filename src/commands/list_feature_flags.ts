@@ -1,6 +1,6 @@
-import {columnArgs, ListCommand} from '../cli/base/list.js'
-import * as features from '../client/api/features.js'
-import {type Columns, fields, fromAtoms} from '../output/columns.js'
+import {columnArgs, ListCommand} from '../cli/base/list.ts'
+import * as features from '../client/api/features.ts'
+import {type Columns, fields, fromAtoms} from '../output/columns.ts'
 
 type FeatureFlag = features.FeatureFlag
 

@@ -1,8 +1,8 @@
-import {extensionColumnArgs, ListCommand} from '../cli/base/list.js'
-import {type MaybeAtomless, markAtomless} from '../cli/views/atoms.js'
-import {type Stringified, stringifiedColumn, stringifyField} from '../cli/views/stringified.js'
-import * as parameters from '../client/api/parameters.js'
-import {column, fromAtoms} from '../output/columns.js'
+import {extensionColumnArgs, ListCommand} from '../cli/base/list.ts'
+import {type MaybeAtomless, markAtomless} from '../cli/views/atoms.ts'
+import {type Stringified, stringifiedColumn, stringifyField} from '../cli/views/stringified.ts'
+import * as parameters from '../client/api/parameters.ts'
+import {column, fromAtoms} from '../output/columns.ts'
 
 type Parameter = MaybeAtomless<Stringified<parameters.GlobalParameter>>
 

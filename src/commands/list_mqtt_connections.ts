@@ -1,8 +1,8 @@
-import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cli/base/list.js'
-import {mqttColumns, nativeMqttColumnSet} from '../cli/views/mqtt.js'
-import * as connections from '../client/api/connections/index.js'
-import {toNaturalSortKey} from '../lib/byte_order.js'
-import {splitNames} from '../output/columns.js'
+import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cli/base/list.ts'
+import {mqttColumns, nativeMqttColumnSet} from '../cli/views/mqtt.ts'
+import * as connections from '../client/api/connections/index.ts'
+import {toNaturalSortKey} from '../lib/byte_order.ts'
+import {splitNames} from '../output/columns.ts'
 
 const legacyColumns = splitNames(
   'host port peer_host peer_port protocol channels channel_max frame_max client_properties ssl ssl_protocol',

@@ -1,8 +1,8 @@
 import * as Flags from '@oclif/core/flags'
-import {StatusCommand} from '../cli/base/status.js'
-import * as attempts from '../client/api/auth_attempts.js'
-import {TermMap, termMap} from '../lib/erlang/term.js'
-import {fields, toRow} from '../output/columns.js'
+import {StatusCommand} from '../cli/base/status.ts'
+import * as attempts from '../client/api/auth_attempts.ts'
+import {TermMap, termMap} from '../lib/erlang/term.ts'
+import {fields, toRow} from '../output/columns.ts'
 
 const counts = ['protocol', 'auth_attempts', 'auth_attempts_failed', 'auth_attempts_succeeded'] as const
 const columns = fields<attempts.AuthAttemptCounts>()('remote_address', 'username', ...counts)

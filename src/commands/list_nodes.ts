@@ -1,6 +1,6 @@
-import {columnArgs, ListCommand} from '../cli/base/list.js'
-import * as nodeSummaries from '../client/api/nodes/summaries.js'
-import {type Columns, displayAs, fields, fromAtoms, fromJson, mayBeUnknown, reshapedFields} from '../output/columns.js'
+import {columnArgs, ListCommand} from '../cli/base/list.ts'
+import * as nodeSummaries from '../client/api/nodes/summaries.ts'
+import {type Columns, displayAs, fields, fromAtoms, fromJson, mayBeUnknown, reshapedFields} from '../output/columns.ts'
 
 type Node = nodeSummaries.NodeSummary
 

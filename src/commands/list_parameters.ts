@@ -1,8 +1,8 @@
-import {extensionColumnArgs, ListCommand} from '../cli/base/list.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
-import {type Stringified, stringifiedColumn, stringifyField} from '../cli/views/stringified.js'
-import * as parameters from '../client/api/parameters.js'
-import {fields} from '../output/columns.js'
+import {extensionColumnArgs, ListCommand} from '../cli/base/list.ts'
+import {timeout, vhost} from '../cli/parser/flags.ts'
+import {type Stringified, stringifiedColumn, stringifyField} from '../cli/views/stringified.ts'
+import * as parameters from '../client/api/parameters.ts'
+import {fields} from '../output/columns.ts'
 
 type Parameter = Stringified<parameters.Parameter>
 

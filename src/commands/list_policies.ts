@@ -1,7 +1,7 @@
-import {extensionColumnArgs, ListCommand} from '../cli/base/list.js'
-import {type ListedPolicy, policyColumns, stringifyDefinitions} from '../cli/flags/policies.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
-import * as policies from '../client/api/policies/index.js'
+import {extensionColumnArgs, ListCommand} from '../cli/base/list.ts'
+import {type ListedPolicy, policyColumns, stringifyDefinitions} from '../cli/flags/policies.ts'
+import {timeout, vhost} from '../cli/parser/flags.ts'
+import * as policies from '../client/api/policies/index.ts'
 
 export default class ListPolicies extends ListCommand<typeof ListPolicies, ListedPolicy> {
   static override summary = 'List the policies of a virtual host'

@@ -1,8 +1,8 @@
-import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cli/base/list.js'
-import {protocolColumns, unavailableColumns} from '../cli/views/connections.js'
-import * as connections from '../client/api/connections/index.js'
-import {toNaturalSortKey} from '../lib/byte_order.js'
-import {type Columns, column, displayAs, fields, splitNames, unavailable} from '../output/columns.js'
+import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cli/base/list.ts'
+import {protocolColumns, unavailableColumns} from '../cli/views/connections.ts'
+import * as connections from '../client/api/connections/index.ts'
+import {toNaturalSortKey} from '../lib/byte_order.ts'
+import {type Columns, column, displayAs, fields, splitNames, unavailable} from '../output/columns.ts'
 
 type Connection = connections.Connection
 

@@ -1,10 +1,10 @@
-import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cli/base/list.js'
-import {connectionColumns} from '../cli/views/connections.js'
-import type {Connection} from '../client/api/connections/index.js'
-import * as streams from '../client/api/streams/index.js'
-import {nodeSupports} from '../client/api/versions.js'
-import {toNaturalSortKey} from '../lib/byte_order.js'
-import {type Columns, column, displayAs, fields, splitNames} from '../output/columns.js'
+import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cli/base/list.ts'
+import {connectionColumns} from '../cli/views/connections.ts'
+import type {Connection} from '../client/api/connections/index.ts'
+import * as streams from '../client/api/streams/index.ts'
+import {nodeSupports} from '../client/api/versions.ts'
+import {toNaturalSortKey} from '../lib/byte_order.ts'
+import {type Columns, column, displayAs, fields, splitNames} from '../output/columns.ts'
 
 type Item = Connection & {subscriptions?: number}
 

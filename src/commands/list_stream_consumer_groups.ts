@@ -1,6 +1,6 @@
-import {columnArgs, verboseFlag} from '../cli/base/list.js'
-import {columnNames, ViaCommand} from '../cli/base/via.js'
-import {vhost} from '../cli/parser/flags.js'
+import {columnArgs, verboseFlag} from '../cli/base/list.ts'
+import {columnNames, ViaCommand} from '../cli/base/via.ts'
+import {vhost} from '../cli/parser/flags.ts'
 
 export default class ListStreamConsumerGroups extends ViaCommand<typeof ListStreamConsumerGroups> {
   static override summary = 'List the stream consumer groups with a single active consumer'

@@ -1,7 +1,7 @@
-import {columnArgs, verboseFlag} from '../cli/base/list.js'
-import {columnNames, ViaCommand} from '../cli/base/via.js'
-import {assertStreamReference, streamReferenceFlags} from '../cli/flags/node_flags.js'
-import {vhost} from '../cli/parser/flags.js'
+import {columnArgs, verboseFlag} from '../cli/base/list.ts'
+import {columnNames, ViaCommand} from '../cli/base/via.ts'
+import {assertStreamReference, streamReferenceFlags} from '../cli/flags/node_flags.ts'
+import {vhost} from '../cli/parser/flags.ts'
 
 export default class ListStreamGroupConsumers extends ViaCommand<typeof ListStreamGroupConsumers> {
   static override summary = 'List the consumers of a stream consumer group'

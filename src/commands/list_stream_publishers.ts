@@ -1,9 +1,9 @@
-import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cli/base/list.js'
-import {vhost} from '../cli/parser/flags.js'
-import {streamColumns} from '../cli/views/streams.js'
-import * as streams from '../client/api/streams/index.js'
-import {toNaturalSortKey} from '../lib/byte_order.js'
-import {type Columns, column, fields} from '../output/columns.js'
+import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cli/base/list.ts'
+import {vhost} from '../cli/parser/flags.ts'
+import {streamColumns} from '../cli/views/streams.ts'
+import * as streams from '../client/api/streams/index.ts'
+import {toNaturalSortKey} from '../lib/byte_order.ts'
+import {type Columns, column, fields} from '../output/columns.ts'
 
 type Publisher = streams.StreamPublisher
 

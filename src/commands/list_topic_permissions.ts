@@ -1,7 +1,7 @@
-import {ListCommand} from '../cli/base/list.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
-import * as permissions from '../client/api/permissions/index.js'
-import {fields} from '../output/columns.js'
+import {ListCommand} from '../cli/base/list.ts'
+import {timeout, vhost} from '../cli/parser/flags.ts'
+import * as permissions from '../client/api/permissions/index.ts'
+import {fields} from '../output/columns.ts'
 
 export default class ListTopicPermissions extends ListCommand<typeof ListTopicPermissions, permissions.TopicGrant> {
   static override summary = 'List the topic permissions in a virtual host'

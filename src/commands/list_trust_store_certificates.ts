@@ -1,4 +1,4 @@
-import {runtimeStateReason, ViaCommand} from '../cli/base/via.js'
+import {runtimeStateReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class ListTrustStoreCertificates extends ViaCommand<typeof ListTrustStoreCertificates> {
   static override summary = 'List the certificates in the trust store'

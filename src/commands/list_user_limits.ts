@@ -1,10 +1,10 @@
 import * as Flags from '@oclif/core/flags'
-import {ListCommand} from '../cli/base/list.js'
-import {type Stringified, stringifiedColumn, stringifyField} from '../cli/views/stringified.js'
-import * as limits from '../client/api/limits.js'
-import {propertyList} from '../lib/erlang/term.js'
-import {stringify} from '../lib/json.js'
-import {fields} from '../output/columns.js'
+import {ListCommand} from '../cli/base/list.ts'
+import {type Stringified, stringifiedColumn, stringifyField} from '../cli/views/stringified.ts'
+import * as limits from '../client/api/limits.ts'
+import {propertyList} from '../lib/erlang/term.ts'
+import {stringify} from '../lib/json.ts'
+import {fields} from '../output/columns.ts'
 
 type Item = Stringified<limits.UserLimits>
 

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {ListCommand} from '../cli/base/list.js'
-import * as permissions from '../client/api/permissions/index.js'
-import {fields} from '../output/columns.js'
+import {ListCommand} from '../cli/base/list.ts'
+import * as permissions from '../client/api/permissions/index.ts'
+import {fields} from '../output/columns.ts'
 
 export default class ListUserPermissions extends ListCommand<typeof ListUserPermissions, permissions.Grant> {
   static override summary = "List a user's permissions in all virtual hosts"

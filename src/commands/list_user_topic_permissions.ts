@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ListCommand} from '../cli/base/list.js'
-import {timeout} from '../cli/parser/flags.js'
-import * as permissions from '../client/api/permissions/index.js'
-import {fields} from '../output/columns.js'
+import {ListCommand} from '../cli/base/list.ts'
+import {timeout} from '../cli/parser/flags.ts'
+import * as permissions from '../client/api/permissions/index.ts'
+import {fields} from '../output/columns.ts'
 
 type Grant = permissions.TopicGrant
 

@@ -1,7 +1,7 @@
-import {ListCommand} from '../cli/base/list.js'
-import {markAtomless} from '../cli/views/atoms.js'
-import {userColumns} from '../cli/views/users.js'
-import * as users from '../client/api/users/index.js'
+import {ListCommand} from '../cli/base/list.ts'
+import {markAtomless} from '../cli/views/atoms.ts'
+import {userColumns} from '../cli/views/users.ts'
+import * as users from '../client/api/users/index.ts'
 
 export default class ListUsers extends ListCommand<typeof ListUsers, users.User> {
   static override summary = 'List users and their tags'

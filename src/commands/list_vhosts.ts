@@ -1,6 +1,6 @@
-import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {vhostColumns} from '../cli/views/vhosts.js'
-import * as vhosts from '../client/api/vhosts/index.js'
+import {columnArgs, ListCommand} from '../cli/base/list.ts'
+import {vhostColumns} from '../cli/views/vhosts.ts'
+import * as vhosts from '../client/api/vhosts/index.ts'
 
 type Vhost = vhosts.Vhost
 

@@ -1,7 +1,7 @@
-import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cli/base/list.js'
-import {mqttColumns, nativeMqttColumnSet} from '../cli/views/mqtt.js'
-import * as connections from '../client/api/connections/index.js'
-import {toNaturalSortKey} from '../lib/byte_order.js'
+import {columnArgs, ListCommand, type PluginColumnSets, verboseFlag} from '../cli/base/list.ts'
+import {mqttColumns, nativeMqttColumnSet} from '../cli/views/mqtt.ts'
+import * as connections from '../client/api/connections/index.ts'
+import {toNaturalSortKey} from '../lib/byte_order.ts'
 
 export default class ListWebMqttConnections extends ListCommand<typeof ListWebMqttConnections, connections.Connection> {
   static override summary = 'List MQTT connections over WebSockets'

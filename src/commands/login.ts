@@ -1,10 +1,10 @@
-import {BaseCommand} from '../cli/base/base.js'
-import {describeLogin, suggestIssuer} from '../cli/connection/identity.js'
-import {CredentialResolver} from '../config/credentials.js'
-import {SingleSignOn} from '../config/oauth/single_sign_on.js'
-import {readLayers} from '../config/sources.js'
-import {findUrls} from '../config/target.js'
-import {ConfigError, ToolError} from '../lib/errors.js'
+import {BaseCommand} from '../cli/base/base.ts'
+import {describeLogin, suggestIssuer} from '../cli/connection/identity.ts'
+import {CredentialResolver} from '../config/credentials.ts'
+import {SingleSignOn} from '../config/oauth/single_sign_on.ts'
+import {readLayers} from '../config/sources.ts'
+import {findUrls} from '../config/target.ts'
+import {ConfigError, ToolError} from '../lib/errors.ts'
 
 export default class Login extends BaseCommand<typeof Login> {
   static override isExtension = true

@@ -1,6 +1,6 @@
-import {BaseCommand} from '../cli/base/base.js'
-import {SingleSignOn} from '../config/oauth/single_sign_on.js'
-import {readLayers} from '../config/sources.js'
+import {BaseCommand} from '../cli/base/base.ts'
+import {SingleSignOn} from '../config/oauth/single_sign_on.ts'
+import {readLayers} from '../config/sources.ts'
 
 export default class Logout extends BaseCommand<typeof Logout> {
   static override isExtension = true

@@ -1,8 +1,8 @@
-import {StatusCommand} from '../cli/base/status.js'
-import * as health from '../client/api/health.js'
-import {nodeSupports} from '../client/api/versions.js'
-import {termMap} from '../lib/erlang/term.js'
-import {ToolError} from '../lib/errors.js'
+import {StatusCommand} from '../cli/base/status.ts'
+import * as health from '../client/api/health.ts'
+import {nodeSupports} from '../client/api/versions.ts'
+import {termMap} from '../lib/erlang/term.ts'
+import {ToolError} from '../lib/errors.ts'
 
 const advice = 'Use one of the options covered in https://www.rabbitmq.com/monitoring.html#health-checks instead.'
 

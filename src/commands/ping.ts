@@ -1,7 +1,7 @@
-import {StatusCommand} from '../cli/base/status.js'
-import * as nodes from '../client/api/nodes/index.js'
-import {NodeNotRunning} from '../client/broker_errors.js'
-import {AlreadyReported, isTransient, ToolError} from '../lib/errors.js'
+import {StatusCommand} from '../cli/base/status.ts'
+import * as nodes from '../client/api/nodes/index.ts'
+import {NodeNotRunning} from '../client/broker_errors.ts'
+import {AlreadyReported, isTransient, ToolError} from '../lib/errors.ts'
 
 export default class Ping extends StatusCommand<typeof Ping> {
   static override summary = 'Check that a node responds and accepts the credentials'

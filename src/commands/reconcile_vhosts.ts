@@ -1,5 +1,5 @@
-import {runsCodeReason, ViaCommand} from '../cli/base/via.js'
-import {timeout} from '../cli/parser/flags.js'
+import {runsCodeReason, ViaCommand} from '../cli/base/via.ts'
+import {timeout} from '../cli/parser/flags.ts'
 
 export default class ReconcileVhosts extends ViaCommand<typeof ReconcileVhosts> {
   static override summary = 'Start virtual hosts on all nodes where they are not running'

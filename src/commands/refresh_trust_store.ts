@@ -1,4 +1,4 @@
-import {runsCodeReason, ViaCommand} from '../cli/base/via.js'
+import {runsCodeReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class RefreshTrustStore extends ViaCommand<typeof RefreshTrustStore> {
   static override summary = 'Reload the certificates of the trust store'

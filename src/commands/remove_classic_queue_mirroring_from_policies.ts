@@ -1,6 +1,6 @@
-import {ActionCommand} from '../cli/base/action.js'
-import {timeout} from '../cli/parser/flags.js'
-import * as policies from '../client/api/policies/index.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {timeout} from '../cli/parser/flags.ts'
+import * as policies from '../client/api/policies/index.ts'
 
 export default class RemoveClassicQueueMirroringFromPolicies extends ActionCommand<
   typeof RemoveClassicQueueMirroringFromPolicies

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {nodeFilesReason, ViaCommand} from '../cli/base/via.js'
-import {UsageError} from '../lib/errors.js'
+import {nodeFilesReason, ViaCommand} from '../cli/base/via.ts'
+import {UsageError} from '../lib/errors.ts'
 
 export default class RenameClusterNode extends ViaCommand<typeof RenameClusterNode> {
   static override summary = 'Rename nodes of a stopped cluster (before RabbitMQ 4.0)'

@@ -1,4 +1,4 @@
-import {clusterMembershipReason, ViaCommand} from '../cli/base/via.js'
+import {clusterMembershipReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class Reset extends ViaCommand<typeof Reset> {
   static override summary = 'Delete all data on a node and remove it from its cluster; run stop_app first'

@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../cli/base/api.js'
-import * as statistics from '../client/api/statistics.js'
+import {ApiCommand} from '../cli/base/api.ts'
+import * as statistics from '../client/api/statistics.ts'
 
 export default class ResetStatsDb extends ApiCommand<typeof ResetStatsDb> {
   static override summary = 'Reset the statistics of the management plugin'

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {ApiCommand} from '../cli/base/api.js'
-import * as federation from '../client/api/federation.js'
+import {ApiCommand} from '../cli/base/api.ts'
+import * as federation from '../client/api/federation.ts'
 
 export default class RestartFederationLink extends ApiCommand<typeof RestartFederationLink> {
   static override summary = 'Restart a federation link'

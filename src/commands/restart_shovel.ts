@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
-import {ApiCommand} from '../cli/base/api.js'
-import {vhost} from '../cli/parser/flags.js'
-import {formatShovelNotFound} from '../cli/views/links.js'
-import * as shovels from '../client/api/shovels.js'
-import {ShovelNotFound} from '../client/broker_errors.js'
-import {ToolError} from '../lib/errors.js'
+import {ApiCommand} from '../cli/base/api.ts'
+import {vhost} from '../cli/parser/flags.ts'
+import {formatShovelNotFound} from '../cli/views/links.ts'
+import * as shovels from '../client/api/shovels.ts'
+import {ShovelNotFound} from '../client/broker_errors.ts'
+import {ToolError} from '../lib/errors.ts'
 
 export default class RestartShovel extends ApiCommand<typeof RestartShovel> {
   static override summary = 'Restart a dynamic shovel'

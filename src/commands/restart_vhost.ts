@@ -1,8 +1,8 @@
-import {ApiCommand} from '../cli/base/api.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
-import * as vhosts from '../client/api/vhosts/index.js'
-import {VhostNotFound} from '../client/broker_errors.js'
-import {HttpError, ToolError} from '../lib/errors.js'
+import {ApiCommand} from '../cli/base/api.ts'
+import {timeout, vhost} from '../cli/parser/flags.ts'
+import * as vhosts from '../client/api/vhosts/index.ts'
+import {VhostNotFound} from '../client/broker_errors.ts'
+import {HttpError, ToolError} from '../lib/errors.ts'
 
 export default class RestartVhost extends ApiCommand<typeof RestartVhost> {
   static override summary = 'Restart a virtual host that has failed on a node'

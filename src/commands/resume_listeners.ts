@@ -1,4 +1,4 @@
-import {listenersReason, ViaCommand} from '../cli/base/via.js'
+import {listenersReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class ResumeListeners extends ViaCommand<typeof ResumeListeners> {
   static override summary = 'Accept client connections again'

@@ -1,14 +1,14 @@
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../cli/base/api.js'
-import {trustJournalFlag} from '../cli/flags/trust_journal.js'
-import {parseExecFlag, resolveNodeCommands} from '../cli/via/node_commands.js'
-import {AlreadyReported, NothingChanged, ResponseOverdue, TimedOut, ToolError, UsageError} from '../lib/errors.js'
-import {formatList} from '../lib/text.js'
-import {prependCommandFlags} from '../operations/diagnostics/finding.js'
-import {isKnownVersion, knownSeries} from '../operations/diagnostics/upgrade/versions.js'
-import {preflight} from '../operations/preflight.js'
-import {LeaseHeldError} from '../operations/restart/journal.js'
-import {planRestart, type RestartOptions, type RestartPlan, restartRequirements} from '../operations/restart/plan.js'
+import {ApiCommand} from '../cli/base/api.ts'
+import {trustJournalFlag} from '../cli/flags/trust_journal.ts'
+import {parseExecFlag, resolveNodeCommands} from '../cli/via/node_commands.ts'
+import {AlreadyReported, NothingChanged, ResponseOverdue, TimedOut, ToolError, UsageError} from '../lib/errors.ts'
+import {formatList} from '../lib/text.ts'
+import {prependCommandFlags} from '../operations/diagnostics/finding.ts'
+import {isKnownVersion, knownSeries} from '../operations/diagnostics/upgrade/versions.ts'
+import {preflight} from '../operations/preflight.ts'
+import {LeaseHeldError} from '../operations/restart/journal.ts'
+import {planRestart, type RestartOptions, type RestartPlan, restartRequirements} from '../operations/restart/plan.ts'
 import {
   formatCompletion,
   formatFailure,
@@ -18,12 +18,12 @@ import {
   nodeToJson,
   type RestartStatus,
   reportToJson,
-} from '../operations/restart/report.js'
-import {type RestartResult, RestartRun} from '../operations/restart/restart.js'
-import {summarize} from '../operations/restart/wait.js'
-import {fromJson} from '../output/columns.js'
-import {confirm} from '../output/prompt.js'
-import {joinLines} from '../output/terminal.js'
+} from '../operations/restart/report.ts'
+import {type RestartResult, RestartRun} from '../operations/restart/restart.ts'
+import {summarize} from '../operations/restart/wait.ts'
+import {fromJson} from '../output/columns.ts'
+import {confirm} from '../output/prompt.ts'
+import {joinLines} from '../output/terminal.ts'
 
 const defaultTimeoutSeconds = 600
 

@@ -1,4 +1,4 @@
-import {nodeFilesReason, ViaCommand} from '../cli/base/via.js'
+import {nodeFilesReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class RotateLogs extends ViaCommand<typeof RotateLogs> {
   static override summary = "Rotate the node's logs; fails from 3.10 on, where rotation is automatic"

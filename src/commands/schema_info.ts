@@ -1,6 +1,6 @@
-import {columnArgs} from '../cli/base/list.js'
-import {columnNames, runtimeStateReason, ViaCommand} from '../cli/base/via.js'
-import {timeout} from '../cli/parser/flags.js'
+import {columnArgs} from '../cli/base/list.ts'
+import {columnNames, runtimeStateReason, ViaCommand} from '../cli/base/via.ts'
+import {timeout} from '../cli/parser/flags.ts'
 
 export default class SchemaInfo extends ViaCommand<typeof SchemaInfo> {
   static override summary = 'List the tables of the Mnesia database'

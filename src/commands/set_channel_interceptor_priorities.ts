@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {nodeSettingReason, ViaCommand} from '../cli/base/via.js'
-import {timeout} from '../cli/parser/flags.js'
-import {UsageError} from '../lib/errors.js'
+import {nodeSettingReason, ViaCommand} from '../cli/base/via.ts'
+import {timeout} from '../cli/parser/flags.ts'
+import {UsageError} from '../lib/errors.ts'
 
 export default class SetChannelInterceptorPriorities extends ViaCommand<typeof SetChannelInterceptorPriorities> {
   static override summary = 'Set the order of channel interceptors until the node restarts'

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import * as cluster from '../client/api/cluster.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import * as cluster from '../client/api/cluster.ts'
 
 export default class SetClusterName extends ActionCommand<typeof SetClusterName> {
   static override summary = 'Set the name of the cluster'

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {nodeSettingReason, ViaCommand} from '../cli/base/via.js'
-import {assertDiskLimit} from '../cli/flags/thresholds.js'
+import {nodeSettingReason, ViaCommand} from '../cli/base/via.ts'
+import {assertDiskLimit} from '../cli/flags/thresholds.ts'
 
 export default class SetDiskFreeLimit extends ViaCommand<typeof SetDiskFreeLimit> {
   static override summary = 'Set the free disk space limit until the node restarts'

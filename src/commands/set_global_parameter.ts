@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {jsonArg, parseJsonArgument} from '../cli/flags/json_argument.js'
-import * as parameters from '../client/api/parameters.js'
-import {rejectionError} from '../client/broker_errors.js'
-import {translateStatus} from '../lib/errors.js'
-import {redactForBanner} from '../lib/redact.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {jsonArg, parseJsonArgument} from '../cli/flags/json_argument.ts'
+import * as parameters from '../client/api/parameters.ts'
+import {rejectionError} from '../client/broker_errors.ts'
+import {translateStatus} from '../lib/errors.ts'
+import {redactForBanner} from '../lib/redact.ts'
 
 export default class SetGlobalParameter extends ActionCommand<typeof SetGlobalParameter> {
   static override summary = 'Create or replace a global runtime parameter'

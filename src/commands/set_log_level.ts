@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {nodeSettingReason, ViaCommand} from '../cli/base/via.js'
-import {ToolError} from '../lib/errors.js'
+import {nodeSettingReason, ViaCommand} from '../cli/base/via.ts'
+import {ToolError} from '../lib/errors.ts'
 
 const levels = ['debug', 'info', 'warning', 'error', 'critical', 'none']
 

@@ -1,6 +1,6 @@
-import {ActionCommand} from '../cli/base/action.js'
-import {parsePolicy, policyArgs, policyFlags, setPolicy} from '../cli/flags/policies.js'
-import {vhost} from '../cli/parser/flags.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {parsePolicy, policyArgs, policyFlags, setPolicy} from '../cli/flags/policies.ts'
+import {vhost} from '../cli/parser/flags.ts'
 
 export default class SetOperatorPolicy extends ActionCommand<typeof SetOperatorPolicy> {
   static override summary = 'Create or replace an operator policy'

@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {jsonArg, parseJsonArgument} from '../cli/flags/json_argument.js'
-import {vhost} from '../cli/parser/flags.js'
-import * as parameters from '../client/api/parameters.js'
-import {suggestComponentPlugin, UnknownComponent} from '../client/broker_errors.js'
-import {redactForBanner} from '../lib/redact.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {jsonArg, parseJsonArgument} from '../cli/flags/json_argument.ts'
+import {vhost} from '../cli/parser/flags.ts'
+import * as parameters from '../client/api/parameters.ts'
+import {suggestComponentPlugin, UnknownComponent} from '../client/broker_errors.ts'
+import {redactForBanner} from '../lib/redact.ts'
 
 export default class SetParameter extends ActionCommand<typeof SetParameter> {
   static override summary = 'Create or replace a runtime parameter of a component'

@@ -1,8 +1,8 @@
-import {ActionCommand} from '../cli/base/action.js'
-import {permissionErrorTexts} from '../cli/errors/error_texts.js'
-import {permissionArgs} from '../cli/flags/permissions.js'
-import {vhost} from '../cli/parser/flags.js'
-import * as permissions from '../client/api/permissions/index.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {permissionErrorTexts} from '../cli/errors/error_texts.ts'
+import {permissionArgs} from '../cli/flags/permissions.ts'
+import {vhost} from '../cli/parser/flags.ts'
+import * as permissions from '../client/api/permissions/index.ts'
 
 export default class SetPermissions extends ActionCommand<typeof SetPermissions> {
   static override summary = "Set a user's permissions in a virtual host"

@@ -1,7 +1,7 @@
-import {ActionCommand} from '../cli/base/action.js'
-import {permissionErrorTexts} from '../cli/errors/error_texts.js'
-import {permissionArgs} from '../cli/flags/permissions.js'
-import * as permissions from '../client/api/permissions/index.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {permissionErrorTexts} from '../cli/errors/error_texts.ts'
+import {permissionArgs} from '../cli/flags/permissions.ts'
+import * as permissions from '../client/api/permissions/index.ts'
 
 export default class SetPermissionsGlobally extends ActionCommand<typeof SetPermissionsGlobally> {
   static override summary = "Set a user's permissions in every virtual host"

@@ -1,9 +1,9 @@
-import {ActionCommand} from '../cli/base/action.js'
-import {parsePolicy, policyArgs, policyFlags, setPolicy} from '../cli/flags/policies.js'
-import {vhost} from '../cli/parser/flags.js'
-import {ignoreError, ToolError} from '../lib/errors.js'
-import type {NamedPolicy} from '../model/policy.js'
-import {describeDisplacedDeadLettering} from '../operations/diagnostics/displaced_policies.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {parsePolicy, policyArgs, policyFlags, setPolicy} from '../cli/flags/policies.ts'
+import {vhost} from '../cli/parser/flags.ts'
+import {ignoreError, ToolError} from '../lib/errors.ts'
+import type {NamedPolicy} from '../model/policy.ts'
+import {describeDisplacedDeadLettering} from '../operations/diagnostics/displaced_policies.ts'
 
 export default class SetPolicy extends ActionCommand<typeof SetPolicy> {
   static override summary = 'Create or replace a policy'

@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {permissionErrorTexts} from '../cli/errors/error_texts.js'
-import {vhost} from '../cli/parser/flags.js'
-import * as permissions from '../client/api/permissions/index.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {permissionErrorTexts} from '../cli/errors/error_texts.ts'
+import {vhost} from '../cli/parser/flags.ts'
+import * as permissions from '../client/api/permissions/index.ts'
 
 export default class SetTopicPermissions extends ActionCommand<typeof SetTopicPermissions> {
   static override summary = "Set a user's topic permissions on an exchange"

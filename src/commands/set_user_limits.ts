@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {jsonArg, parseObjectArgument} from '../cli/flags/json_argument.js'
-import * as limits from '../client/api/limits.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {jsonArg, parseObjectArgument} from '../cli/flags/json_argument.ts'
+import * as limits from '../client/api/limits.ts'
 
 export default class SetUserLimits extends ActionCommand<typeof SetUserLimits> {
   static override summary = 'Set per-user limits'

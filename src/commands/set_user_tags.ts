@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {userErrorTexts} from '../cli/errors/error_texts.js'
-import * as users from '../client/api/users/index.js'
-import {describeMistakenTags} from '../model/user_tags.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {userErrorTexts} from '../cli/errors/error_texts.ts'
+import * as users from '../client/api/users/index.ts'
+import {describeMistakenTags} from '../model/user_tags.ts'
 
 export default class SetUserTags extends ActionCommand<typeof SetUserTags> {
   static override summary = 'Set the tags of a user'

@@ -1,7 +1,7 @@
-import {ActionCommand} from '../cli/base/action.js'
-import {jsonArg, parseObjectArgument} from '../cli/flags/json_argument.js'
-import {vhost} from '../cli/parser/flags.js'
-import * as limits from '../client/api/limits.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {jsonArg, parseObjectArgument} from '../cli/flags/json_argument.ts'
+import {vhost} from '../cli/parser/flags.ts'
+import * as limits from '../client/api/limits.ts'
 
 export default class SetVhostLimits extends ActionCommand<typeof SetVhostLimits> {
   static override summary = 'Set the limits of a virtual host'

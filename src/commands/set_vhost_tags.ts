@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {nodeSupports} from '../client/api/versions.js'
-import * as vhosts from '../client/api/vhosts/index.js'
-import {compareBytes} from '../lib/byte_order.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {nodeSupports} from '../client/api/versions.ts'
+import * as vhosts from '../client/api/vhosts/index.ts'
+import {compareBytes} from '../lib/byte_order.ts'
 
 export default class SetVhostTags extends ActionCommand<typeof SetVhostTags> {
   static override summary = 'Set the tags of a virtual host'

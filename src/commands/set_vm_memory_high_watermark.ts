@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {nodeSettingReason, ViaCommand} from '../cli/base/via.js'
-import {assertWatermark} from '../cli/flags/thresholds.js'
+import {nodeSettingReason, ViaCommand} from '../cli/base/via.ts'
+import {assertWatermark} from '../cli/flags/thresholds.ts'
 
 export default class SetVmMemoryHighWatermark extends ViaCommand<typeof SetVmMemoryHighWatermark> {
   static override summary = 'Set the memory high watermark until the node restarts'

@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
-import {nodeLifecycleReason, ViaCommand} from '../cli/base/via.js'
-import {timeout} from '../cli/parser/flags.js'
+import {nodeLifecycleReason, ViaCommand} from '../cli/base/via.ts'
+import {timeout} from '../cli/parser/flags.ts'
 
 export default class Shutdown extends ViaCommand<typeof Shutdown> {
   static override summary = 'Stop the node and its runtime, and wait until the process has ended'

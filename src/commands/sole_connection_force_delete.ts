@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {runsCodeReason, ViaCommand} from '../cli/base/via.js'
-import {vhost} from '../cli/parser/flags.js'
+import {runsCodeReason, ViaCommand} from '../cli/base/via.ts'
+import {vhost} from '../cli/parser/flags.ts'
 
 export default class SoleConnectionForceDelete extends ViaCommand<typeof SoleConnectionForceDelete> {
   static override summary = "Delete an AMQP 1.0 sole connection's lease on its container ID"

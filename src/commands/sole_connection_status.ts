@@ -1,4 +1,4 @@
-import {runtimeStateReason, ViaCommand} from '../cli/base/via.js'
+import {runtimeStateReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class SoleConnectionStatus extends ViaCommand<typeof SoleConnectionStatus> {
   static override summary = 'Show the Raft state of the store of AMQP 1.0 sole connections'

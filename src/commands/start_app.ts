@@ -1,4 +1,4 @@
-import {nodeLifecycleReason, ViaCommand} from '../cli/base/via.js'
+import {nodeLifecycleReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class StartApp extends ViaCommand<typeof StartApp> {
   static override summary = 'Start RabbitMQ in a runtime that is already running'

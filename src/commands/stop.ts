@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {nodeLifecycleReason, ViaCommand} from '../cli/base/via.js'
+import {nodeLifecycleReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class Stop extends ViaCommand<typeof Stop> {
   static override summary = 'Stop the node and its runtime'

@@ -1,4 +1,4 @@
-import {nodeLifecycleReason, ViaCommand} from '../cli/base/via.js'
+import {nodeLifecycleReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class StopApp extends ViaCommand<typeof StopApp> {
   static override summary = 'Stop RabbitMQ but keep the runtime running'

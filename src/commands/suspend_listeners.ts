@@ -1,4 +1,4 @@
-import {listenersReason, ViaCommand} from '../cli/base/via.js'
+import {listenersReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class SuspendListeners extends ViaCommand<typeof SuspendListeners> {
   static override summary = 'Stop accepting client connections'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../cli/base/action.js'
-import {vhost} from '../cli/parser/flags.js'
-import * as mirrors from '../client/api/queues/mirrors.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {vhost} from '../cli/parser/flags.ts'
+import * as mirrors from '../client/api/queues/mirrors.ts'
 
 export default class SyncQueue extends ActionCommand<typeof SyncQueue> {
   static override summary = 'Synchronise the mirrors of a classic queue (up to RabbitMQ 3.13)'

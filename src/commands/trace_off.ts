@@ -1,6 +1,6 @@
-import {ApiCommand} from '../cli/base/api.js'
-import {vhost} from '../cli/parser/flags.js'
-import * as vhosts from '../client/api/vhosts/index.js'
+import {ApiCommand} from '../cli/base/api.ts'
+import {vhost} from '../cli/parser/flags.ts'
+import * as vhosts from '../client/api/vhosts/index.ts'
 
 export default class TraceOff extends ApiCommand<typeof TraceOff> {
   static override summary = 'Disable firehose tracing in a virtual host'

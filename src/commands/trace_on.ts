@@ -1,6 +1,6 @@
-import {ApiCommand} from '../cli/base/api.js'
-import {vhost} from '../cli/parser/flags.js'
-import * as vhosts from '../client/api/vhosts/index.js'
+import {ApiCommand} from '../cli/base/api.ts'
+import {vhost} from '../cli/parser/flags.ts'
+import * as vhosts from '../client/api/vhosts/index.ts'
 
 export default class TraceOn extends ApiCommand<typeof TraceOn> {
   static override summary = 'Enable firehose tracing to amq.rabbitmq.trace in a virtual host'

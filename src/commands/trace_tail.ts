@@ -1,24 +1,24 @@
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../cli/base/api.js'
-import {timeout, vhost, withOptionalValue} from '../cli/parser/flags.js'
-import type {ReceivedMessage} from '../client/api/messages/index.js'
-import {listStates} from '../client/api/nodes/index.js'
-import {assertPermitted} from '../client/api/permissions/prediction.js'
-import type {HttpClient} from '../client/http/client.js'
-import {tokenAdvice} from '../client/http/login.js'
-import {accessKinds, type Need, needAll, toNeed} from '../client/http/needs.js'
-import {connect} from '../config/connect.js'
-import {clock} from '../lib/clock.js'
-import {isNoPermission, ToolError, UsageError} from '../lib/errors.js'
-import {stringify} from '../lib/json.js'
-import {pluralize, selectPlural} from '../lib/text.js'
+import {ApiCommand} from '../cli/base/api.ts'
+import {timeout, vhost, withOptionalValue} from '../cli/parser/flags.ts'
+import type {ReceivedMessage} from '../client/api/messages/index.ts'
+import {listStates} from '../client/api/nodes/index.ts'
+import {assertPermitted} from '../client/api/permissions/prediction.ts'
+import type {HttpClient} from '../client/http/client.ts'
+import {tokenAdvice} from '../client/http/login.ts'
+import {accessKinds, type Need, needAll, toNeed} from '../client/http/needs.ts'
+import {connect} from '../config/connect.ts'
+import {clock} from '../lib/clock.ts'
+import {isNoPermission, ToolError, UsageError} from '../lib/errors.ts'
+import {stringify} from '../lib/json.ts'
+import {pluralize, selectPlural} from '../lib/text.ts'
 import {
   assertTraceTargetsExist,
   resolveExchangeSource,
   type TraceSource,
   toFirehoseSource,
   traceExchange,
-} from '../operations/messages/trace/sources.js'
+} from '../operations/messages/trace/sources.ts'
 import {
   autoDisableTapPrefix,
   disableTracingIfUnused,
@@ -26,15 +26,15 @@ import {
   isTracing,
   TapQueue,
   TracingMonitor,
-} from '../operations/messages/trace/tap.js'
+} from '../operations/messages/trace/tap.ts'
 import {
   formatTraceEvent,
   parseExchangeMessage,
   parseFirehoseMessage,
   type TraceEvent,
-} from '../operations/messages/trace/trace_event.js'
-import {preflight} from '../operations/preflight.js'
-import {tapPrefix} from '../operations/temporary.js'
+} from '../operations/messages/trace/trace_event.ts'
+import {preflight} from '../operations/preflight.ts'
+import {tapPrefix} from '../operations/temporary.ts'
 
 const pollMs = 250
 /** How long before its access token expires `trace_tail` stops, so that it can still disable tracing with that token. */

@@ -1,5 +1,5 @@
 import * as Args from '@oclif/core/args'
-import {clusterMembershipReason, ViaCommand} from '../cli/base/via.js'
+import {clusterMembershipReason, ViaCommand} from '../cli/base/via.ts'
 
 export default class UpdateClusterNodes extends ViaCommand<typeof UpdateClusterNodes> {
   static override summary = "Update the node's list of cluster members from a running member (before RabbitMQ 4.0)"

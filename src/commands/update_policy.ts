@@ -1,7 +1,7 @@
-import {MultiStepCommand} from '../cli/base/multi_step.js'
-import {planUpdate, policyUpdateArgs, policyUpdateFlags, validatePolicyUpdate} from '../cli/flags/policy_update.js'
-import {PlanRunner, planExits} from '../cli/plans/plan_runner.js'
-import {policy} from '../operations/definitions/kinds/index.js'
+import {MultiStepCommand} from '../cli/base/multi_step.ts'
+import {planUpdate, policyUpdateArgs, policyUpdateFlags, validatePolicyUpdate} from '../cli/flags/policy_update.ts'
+import {PlanRunner, planExits} from '../cli/plans/plan_runner.ts'
+import {policy} from '../operations/definitions/kinds/index.ts'
 
 export default class UpdatePolicy extends MultiStepCommand<typeof UpdatePolicy> {
   static override summary = 'Update individual keys of a policy'

@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ActionCommand} from '../cli/base/action.js'
-import {assertQueueType, defaultQueueTypeFlag} from '../cli/flags/queue_types.js'
-import {parseTags} from '../client/api/session/index.js'
-import * as vhosts from '../client/api/vhosts/index.js'
-import {UsageError} from '../lib/errors.js'
+import {ActionCommand} from '../cli/base/action.ts'
+import {assertQueueType, defaultQueueTypeFlag} from '../cli/flags/queue_types.ts'
+import {parseTags} from '../client/api/session/index.ts'
+import * as vhosts from '../client/api/vhosts/index.ts'
+import {UsageError} from '../lib/errors.ts'
 
 export default class UpdateVhostMetadata extends ActionCommand<typeof UpdateVhostMetadata> {
   static override summary = 'Change the description, tags, default queue type or protection of a virtual host'

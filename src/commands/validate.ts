@@ -1,11 +1,11 @@
 import * as Flags from '@oclif/core/flags'
-import {BaseCommand} from '../cli/base/base.js'
-import {accessFlags, definitionFileArgs, overrideFlag, toAccessOptions} from '../cli/flags/definitions.js'
-import {vhost} from '../cli/parser/flags.js'
-import {ProblemList} from '../lib/errors.js'
-import {pluralize} from '../lib/text.js'
-import {loadDesiredState} from '../operations/definitions/load/reader.js'
-import {describeMissingDependencies} from '../operations/definitions/plan/dependencies.js'
+import {BaseCommand} from '../cli/base/base.ts'
+import {accessFlags, definitionFileArgs, overrideFlag, toAccessOptions} from '../cli/flags/definitions.ts'
+import {vhost} from '../cli/parser/flags.ts'
+import {ProblemList} from '../lib/errors.ts'
+import {pluralize} from '../lib/text.ts'
+import {loadDesiredState} from '../operations/definitions/load/reader.ts'
+import {describeMissingDependencies} from '../operations/definitions/plan/dependencies.ts'
 
 export default class Validate extends BaseCommand<typeof Validate> {
   static override isExtension = true

@@ -1,7 +1,7 @@
-import {ApiCommand} from '../cli/base/api.js'
-import * as overview from '../client/api/overview.js'
-import {termMap} from '../lib/erlang/term.js'
-import {ToolError, UsageError} from '../lib/errors.js'
+import {ApiCommand} from '../cli/base/api.ts'
+import * as overview from '../client/api/overview.ts'
+import {termMap} from '../lib/erlang/term.ts'
+import {ToolError, UsageError} from '../lib/errors.ts'
 
 export default class Version extends ApiCommand<typeof Version> {
   static override summary = 'Print the rmqctl and RabbitMQ versions'

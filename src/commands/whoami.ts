@@ -1,10 +1,10 @@
-import {ApiCommand} from '../cli/base/api.js'
-import * as session from '../client/api/session/index.js'
-import * as vhosts from '../client/api/vhosts/index.js'
-import {readExpiry} from '../client/http/auth.js'
-import {compareBytes} from '../lib/byte_order.js'
-import {formatApproximateDuration, formatDateTime} from '../lib/numbers.js'
-import {fromJson} from '../output/columns.js'
+import {ApiCommand} from '../cli/base/api.ts'
+import * as session from '../client/api/session/index.ts'
+import * as vhosts from '../client/api/vhosts/index.ts'
+import {readExpiry} from '../client/http/auth.ts'
+import {compareBytes} from '../lib/byte_order.ts'
+import {formatApproximateDuration, formatDateTime} from '../lib/numbers.ts'
+import {fromJson} from '../output/columns.ts'
 
 /** The maximum number of virtual hosts that the text output names. JSON has all of them. */
 const maxShownVhosts = 20

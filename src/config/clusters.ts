@@ -1,9 +1,9 @@
-import {ConfigError, UsageError} from '../lib/errors.js'
-import type {Context} from '../output/context.js'
-import {type ConnectionFlags, settingKeys, settingSpecs} from './layers.js'
-import {resolveSettings, type Settings} from './resolve.js'
-import {readLayers} from './sources.js'
-import {hasAddress, isAddressKey} from './target.js'
+import {ConfigError, UsageError} from '../lib/errors.ts'
+import type {Context} from '../output/context.ts'
+import {type ConnectionFlags, settingKeys, settingSpecs} from './layers.ts'
+import {resolveSettings, type Settings} from './resolve.ts'
+import {readLayers} from './sources.ts'
+import {hasAddress, isAddressKey} from './target.ts'
 
 /** These still apply to a command for several clusters, because they specify neither an address nor credentials. */
 const clusterIndependentVariables = new Set([

@@ -1,12 +1,12 @@
-import {TemporaryAccess} from '../client/api/permissions/temporary.js'
-import {type ChangeCheck, HttpClient} from '../client/http/client.js'
-import {DryRunEnd} from '../client/http/guards.js'
-import type {ClientHooks, ConnectionLimits} from '../client/http/options.js'
-import {redactSecrets} from '../lib/redact.js'
-import type {Context} from '../output/context.js'
-import type {Io} from '../output/io.js'
-import {isDryRunSet} from './layers.js'
-import type {Settings} from './resolve.js'
+import {TemporaryAccess} from '../client/api/permissions/temporary.ts'
+import {type ChangeCheck, HttpClient} from '../client/http/client.ts'
+import {DryRunEnd} from '../client/http/guards.ts'
+import type {ClientHooks, ConnectionLimits} from '../client/http/options.ts'
+import {redactSecrets} from '../lib/redact.ts'
+import type {Context} from '../output/context.ts'
+import type {Io} from '../output/io.ts'
+import {isDryRunSet} from './layers.ts'
+import type {Settings} from './resolve.ts'
 
 /** Creates a client that reports progress, HTTP traces and warnings on `io`. The caller must close it. */
 export function connect(
@@ -28,7 +28,7 @@ export function connect(
 /** Keeps rmqctl's own user from being locked out as the last administrator. It loads `node:crypto` on demand. */
 const preventLockout: ChangeCheck = async (client, request) =>
   /^\/(users\/[^/]+|definitions|all-configuration)$/.test(request.path)
-    ? (await import('../client/api/users/lockout.js')).checkRequest(client, request)
+    ? (await import('../client/api/users/lockout.ts')).checkRequest(client, request)
     : undefined
 
 /** Creates hooks that print progress, traces and warnings. In a dry run, they throw DryRunEnd before a write. */

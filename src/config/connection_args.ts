@@ -1,4 +1,4 @@
-import {stripUserinfo} from '../lib/redact.js'
+import {stripUserinfo} from '../lib/redact.ts'
 
 const names = [
   'config',

@@ -1,8 +1,8 @@
-import {formatList} from '../lib/text.js'
-import {loginKeys, tokenKeys} from './credentials.js'
-import {createProfileLayer, type SettingKey} from './layers.js'
-import {findUrls, hasAddress, restrictToTarget} from './target.js'
-import type {TomlTable} from './toml.js'
+import {formatList} from '../lib/text.ts'
+import {loginKeys, tokenKeys} from './credentials.ts'
+import {createProfileLayer, type SettingKey} from './layers.ts'
+import {findUrls, hasAddress, restrictToTarget} from './target.ts'
+import type {TomlTable} from './toml.ts'
 
 /**
  * Checks that the settings of a profile do not contradict each other, as `password` and `token` do. It reads no file, so the

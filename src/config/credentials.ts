@@ -1,11 +1,11 @@
-import {validateToken} from '../client/http/auth.js'
-import {Login} from '../client/http/login.js'
-import {ConfigError} from '../lib/errors.js'
-import type {Context} from '../output/context.js'
-import {promptForSecret} from '../output/prompt.js'
-import {findSetting, type SettingKey, type SettingsLayer} from './layers.js'
-import {type ExplicitValue, readSettingFile} from './profiles.js'
-import {findKubernetesTarget, type UrlSource} from './target.js'
+import {validateToken} from '../client/http/auth.ts'
+import {Login} from '../client/http/login.ts'
+import {ConfigError} from '../lib/errors.ts'
+import type {Context} from '../output/context.ts'
+import {promptForSecret} from '../output/prompt.ts'
+import {findSetting, type SettingKey, type SettingsLayer} from './layers.ts'
+import {type ExplicitValue, readSettingFile} from './profiles.ts'
+import {findKubernetesTarget, type UrlSource} from './target.ts'
 
 type Username = {value: string; source?: string}
 
@@ -110,7 +110,7 @@ export class CredentialResolver {
     if (key === 'oauth_issuer') return {kind: 'token', source, createLogin: () => this.#signOn(layers)}
     if (key === 'password_command' || key === 'token_command') {
       if (this.#isUnattended) throw new ConfigError(`The command of ${source} is not run during shell completion.`)
-      const {prepareSecretCommand} = await import('./secret_commands.js')
+      const {prepareSecretCommand} = await import('./secret_commands.ts')
       const runCommand = await prepareSecretCommand(this.#context, layer, key, this.#commandTimeout)
       return key === 'token_command' ? toToken(source, runCommand, true) : toPassword(source, runCommand)
     }
@@ -122,7 +122,7 @@ export class CredentialResolver {
   }
 
   async #signOn(layers: readonly SettingsLayer[]): Promise<Login> {
-    const {SingleSignOn} = await import('./oauth/single_sign_on.js')
+    const {SingleSignOn} = await import('./oauth/single_sign_on.ts')
     return (await SingleSignOn.resolve(this.#context, layers)).createLogin(this.#isUnattended)
   }
 
@@ -131,7 +131,7 @@ export class CredentialResolver {
     if (!target) return undefined
     const source = `the Secret ${target.namespace}/${target.secret}`
     const fetch = async (username: Username) => {
-      const {KubernetesCluster} = await import('./tunnels/kubernetes.js')
+      const {KubernetesCluster} = await import('./tunnels/kubernetes.ts')
       const cluster = await KubernetesCluster.resolve(this.#context, layers)
       return cluster.readCredentials(username === defaultUsername ? undefined : username.value)
     }

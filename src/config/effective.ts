@@ -1,6 +1,6 @@
-import {redactSecrets} from '../lib/redact.js'
-import type {Context} from '../output/context.js'
-import {CredentialResolver} from './credentials.js'
+import {redactSecrets} from '../lib/redact.ts'
+import type {Context} from '../output/context.ts'
+import {CredentialResolver} from './credentials.ts'
 import {
   type ConnectionFlags,
   findSetting,
@@ -9,11 +9,11 @@ import {
   type SettingsLayer,
   type SourcedValue,
   settingKeys,
-} from './layers.js'
-import {findExplicitConfig, locateConfig, readProfiles} from './profiles.js'
-import {findProxy} from './proxies.js'
-import * as sources from './sources.js'
-import {findUrls, type UrlSource} from './target.js'
+} from './layers.ts'
+import {findExplicitConfig, locateConfig, readProfiles} from './profiles.ts'
+import {findProxy} from './proxies.ts'
+import * as sources from './sources.ts'
+import {findUrls, type UrlSource} from './target.ts'
 
 export interface EffectiveSetting {
   setting: string

@@ -1,6 +1,6 @@
-import {ConfigError} from '../lib/errors.js'
-import {findSetting, type SettingsLayer} from './layers.js'
-import {dependsOnTunnel, namesCluster} from './target.js'
+import {ConfigError} from '../lib/errors.ts'
+import {findSetting, type SettingsLayer} from './layers.ts'
+import {dependsOnTunnel, namesCluster} from './target.ts'
 
 export const emptyValueError = (name: string): ConfigError =>
   new ConfigError(`${name} is set but empty: give it a value, or unset it.`)

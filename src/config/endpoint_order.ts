@@ -1,9 +1,9 @@
 import {mkdir, writeFile} from 'node:fs/promises'
 import {dirname, join} from 'node:path'
-import {findOwnershipProblem} from '../lib/file_owners.js'
-import {locateXdgDirectory} from '../lib/home_directory.js'
-import {readTextFile} from '../output/input.js'
-import type {SourcedValue} from './layers.js'
+import {findOwnershipProblem} from '../lib/file_owners.ts'
+import {locateXdgDirectory} from '../lib/home_directory.ts'
+import {readTextFile} from '../output/input.ts'
+import type {SourcedValue} from './layers.ts'
 
 /**
  * Orders the URLs for failover: as listed, randomly, or rotated by one on each run of rmqctl (`round-robin`).

@@ -4,7 +4,7 @@ import type {ChildProcess, SpawnOptions} from 'node:child_process'
 import {accessSync, constants, lstatSync, statSync} from 'node:fs'
 import {delimiter, extname, resolve} from 'node:path'
 import {spawn} from 'cross-spawn'
-import {ConfigError} from '../lib/errors.js'
+import {ConfigError} from '../lib/errors.ts'
 
 /** Whether a program is given by its path, instead of a name to look up in PATH. */
 export const isProgramPath = (program: string): boolean => (process.platform === 'win32' ? /[/\\]/ : /\//).test(program)

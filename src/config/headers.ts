@@ -1,4 +1,4 @@
-import type {SourcedValue} from './layers.js'
+import type {SourcedValue} from './layers.ts'
 
 /** The headers that rmqctl sets itself, and hop-by-hop ones. */
 const reservedNames =

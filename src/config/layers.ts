@@ -1,7 +1,7 @@
 import {dirname, resolve} from 'node:path'
-import {ConfigError, type ToolError, UsageError} from '../lib/errors.js'
-import {isSecretName} from '../lib/redact.js'
-import type {TomlTable} from './toml.js'
+import {ConfigError, type ToolError, UsageError} from '../lib/errors.ts'
+import {isSecretName} from '../lib/redact.ts'
+import type {TomlTable} from './toml.ts'
 
 /**
  * Determines whether a setting still applies if the broker's URL comes from another layer. For example, a profile's

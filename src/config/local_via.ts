@@ -1,9 +1,9 @@
 import {hostname, networkInterfaces} from 'node:os'
-import {isLoopback} from '../client/http/options.js'
-import {findSetting, type SettingsLayer} from './layers.js'
-import {qualifyNodeName} from './node_name.js'
-import {isSocksProxy} from './proxies.js'
-import {parseUrl} from './urls.js'
+import {isLoopback} from '../client/http/options.ts'
+import {findSetting, type SettingsLayer} from './layers.ts'
+import {qualifyNodeName} from './node_name.ts'
+import {isSocksProxy} from './proxies.ts'
+import {parseUrl} from './urls.ts'
 
 /** The value of `via` that stands for the CLI tools of RabbitMQ on this machine. */
 export const localVia = 'local'

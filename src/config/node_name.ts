@@ -1,6 +1,6 @@
 import {hostname} from 'node:os'
 
-import {ToolError} from '../lib/errors.js'
+import {ToolError} from '../lib/errors.ts'
 
 const hint = 'If using FQDN node names, use the -l / --longnames argument'
 const errorMessages = {

@@ -1,10 +1,10 @@
-import {Login} from '../client/http/login.js'
-import type {Tunnel} from '../client/http/options.js'
-import {ConfigError} from '../lib/errors.js'
-import type {CredentialResolver} from './credentials.js'
-import {findSetting, type SettingsLayer} from './layers.js'
-import {explainRemoteTarget} from './local_via.js'
-import type {UrlSource} from './target.js'
+import {Login} from '../client/http/login.ts'
+import type {Tunnel} from '../client/http/options.ts'
+import {ConfigError} from '../lib/errors.ts'
+import type {CredentialResolver} from './credentials.ts'
+import {findSetting, type SettingsLayer} from './layers.ts'
+import {explainRemoteTarget} from './local_via.ts'
+import type {UrlSource} from './target.ts'
 
 /** Thrown instead of sending a secret to an `http://` URL that nobody has typed (exit code 78). */
 export class UrlRequired extends ConfigError {

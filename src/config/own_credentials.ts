@@ -1,13 +1,13 @@
 import {homedir} from 'node:os'
 import {delimiter, dirname, join, resolve} from 'node:path'
-import {ConfigError, ignoreError} from '../lib/errors.js'
-import type {Context} from '../output/context.js'
-import {type ConnectionFlags, createFlagLayer, type SettingKey, splitUrls} from './layers.js'
-import {listTokenFiles} from './oauth/token_file.js'
-import {findExplicitConfig, locateConfig, readProfiles} from './profiles.js'
-import type {Settings} from './resolve.js'
-import {isTable} from './toml.js'
-import {extractUserinfo} from './urls.js'
+import {ConfigError, ignoreError} from '../lib/errors.ts'
+import type {Context} from '../output/context.ts'
+import {type ConnectionFlags, createFlagLayer, type SettingKey, splitUrls} from './layers.ts'
+import {listTokenFiles} from './oauth/token_file.ts'
+import {findExplicitConfig, locateConfig, readProfiles} from './profiles.ts'
+import type {Settings} from './resolve.ts'
+import {isTable} from './toml.ts'
+import {extractUserinfo} from './urls.ts'
 
 export interface OwnCredentials {
   /** Configuration, password, key, token and kubeconfig files, also of other profiles. They need not exist. */

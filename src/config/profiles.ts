@@ -1,11 +1,11 @@
 import {join, resolve} from 'node:path'
-import {ConfigError} from '../lib/errors.js'
-import {locateXdgDirectory} from '../lib/home_directory.js'
-import type {Context} from '../output/context.js'
-import {readTextFileSync} from '../output/input.js'
-import {emptyValueError} from './empty_variables.js'
-import {type ConnectionFlags, createProfileLayer, type SettingsLayer} from './layers.js'
-import {isTable, parseToml, type TomlTable} from './toml.js'
+import {ConfigError} from '../lib/errors.ts'
+import {locateXdgDirectory} from '../lib/home_directory.ts'
+import type {Context} from '../output/context.ts'
+import {readTextFileSync} from '../output/input.ts'
+import {emptyValueError} from './empty_variables.ts'
+import {type ConnectionFlags, createProfileLayer, type SettingsLayer} from './layers.ts'
+import {isTable, parseToml, type TomlTable} from './toml.ts'
 
 /** A value, and its source, such as a flag, an environment variable or a key in the config file. */
 export interface ExplicitValue {
@@ -25,12 +25,10 @@ export class Profiles {
    * named `default`. With --profile, it is still read, with the lowest precedence.
    */
   readonly defaultProfile?: ExplicitValue
+  readonly file: string
 
-  constructor(
-    readonly file: string,
-    content: TomlTable,
-    {env}: Context,
-  ) {
+  constructor(file: string, content: TomlTable, {env}: Context) {
+    this.file = file
     const {[currentProfileKey]: current, ...tables} = content
     const hasCurrent = typeof current === 'string'
     this.tables = new Map(Object.entries(hasCurrent ? tables : content))

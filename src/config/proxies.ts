@@ -1,8 +1,8 @@
 import {BlockList, isIP} from 'node:net'
-import {type ForwardProxy, isLoopback, type Target} from '../client/http/options.js'
-import {stripUserinfo} from '../lib/redact.js'
-import {configError, findSetting, type SettingsLayer, type SourcedValue} from './layers.js'
-import {getHost, getPort, takeUserinfo} from './urls.js'
+import {type ForwardProxy, isLoopback, type Target} from '../client/http/options.ts'
+import {stripUserinfo} from '../lib/redact.ts'
+import {configError, findSetting, type SettingsLayer, type SourcedValue} from './layers.ts'
+import {getHost, getPort, takeUserinfo} from './urls.ts'
 
 export const isSocksProxy = (url = ''): boolean => /^socks5h?:\/\//i.test(url)
 
@@ -38,7 +38,7 @@ export async function resolveProxy(
   const proxy = findProxy(url, findSetting(layers, 'proxy'), env)
   if (!proxy) return {}
   return isSocksProxy(proxy.url.href)
-    ? {tunnel: (await import('./tunnels/socks.js')).createSocksTunnel(proxy)}
+    ? {tunnel: (await import('./tunnels/socks.ts')).createSocksTunnel(proxy)}
     : {proxy}
 }
 

@@ -1,17 +1,17 @@
-import type {ClientOptions} from '../client/http/failover.js'
-import type {ForwardProxy, Target, TlsFiles, TlsOptions, Tunnel} from '../client/http/options.js'
-import {ConfigError} from '../lib/errors.js'
-import type {Context} from '../output/context.js'
-import {toConnectionArgs} from './connection_args.js'
-import {CredentialResolver} from './credentials.js'
-import {orderEndpoints} from './endpoint_order.js'
-import {parseHeaders} from './headers.js'
-import {type ConnectionFlags, findSetting, parseBoolean, type SettingsLayer, type SourcedValue} from './layers.js'
-import {localVia} from './local_via.js'
-import {qualifyNodeName, resolveNodeNameWithUrl} from './node_name.js'
-import {resolveLogin} from './node_url.js'
-import {resolveProxy} from './proxies.js'
-import {findTlsFiles, readLayers} from './sources.js'
+import type {ClientOptions} from '../client/http/failover.ts'
+import type {ForwardProxy, Target, TlsFiles, TlsOptions, Tunnel} from '../client/http/options.ts'
+import {ConfigError} from '../lib/errors.ts'
+import type {Context} from '../output/context.ts'
+import {toConnectionArgs} from './connection_args.ts'
+import {CredentialResolver} from './credentials.ts'
+import {orderEndpoints} from './endpoint_order.ts'
+import {parseHeaders} from './headers.ts'
+import {type ConnectionFlags, findSetting, parseBoolean, type SettingsLayer, type SourcedValue} from './layers.ts'
+import {localVia} from './local_via.ts'
+import {qualifyNodeName, resolveNodeNameWithUrl} from './node_name.ts'
+import {resolveLogin} from './node_url.ts'
+import {resolveProxy} from './proxies.ts'
+import {findTlsFiles, readLayers} from './sources.ts'
 import {
   findKubernetesTarget,
   findUrls,
@@ -19,7 +19,7 @@ import {
   isAddressKey,
   type KubernetesTarget,
   type UrlSource,
-} from './target.js'
+} from './target.ts'
 
 /** The effective settings, merged from flags, environment variables and profiles. */
 export interface Settings extends ClientOptions {
@@ -151,8 +151,8 @@ async function createPortForward(
   if (isUnattended) throw new ConfigError(`The tunnel of ${setting.source} is not opened during shell completion.`)
   const urls = urlSources.map(({address}) => address.url)
   const timeout = findSetting(layers, 'timeout')?.value
-  if (ssh) return (await import('./tunnels/ssh.js')).createSshTunnel(context, ssh, urls, timeout)
-  const {KubernetesCluster} = await import('./tunnels/kubernetes.js')
+  if (ssh) return (await import('./tunnels/ssh.ts')).createSshTunnel(context, ssh, urls, timeout)
+  const {KubernetesCluster} = await import('./tunnels/kubernetes.ts')
   return (await KubernetesCluster.resolve(context, layers)).createTunnel(urls[0] as URL)
 }
 
@@ -165,7 +165,7 @@ async function resolveTargets(
   const isTls = ({address}: UrlSource) => address.url.protocol === 'https:'
   const defaultTls: TlsOptions = {rejectUnauthorized: true}
   const files = findTlsFiles(layers)
-  const loadTls = async (tlsFiles: TlsFiles) => (await import('./tls.js')).loadTls(tlsFiles, context)
+  const loadTls = async (tlsFiles: TlsFiles) => (await import('./tls.ts')).loadTls(tlsFiles, context)
   const tls = urlSources.some(isTls) ? await loadTls(files) : defaultTls
   if (files.serverName && !urlSources.some(isTls))
     throw new ConfigError(`${files.serverName.source} requires an https:// URL.`)

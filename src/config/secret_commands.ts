@@ -1,13 +1,13 @@
 import {once} from 'node:events'
 import {basename, dirname, resolve} from 'node:path'
-import {ConfigError, TimedOut} from '../lib/errors.js'
-import {assertTrusted} from '../lib/file_owners.js'
-import {shellSplit} from '../lib/shell_split.js'
-import {pluralize} from '../lib/text.js'
-import type {Context} from '../output/context.js'
-import {decodeText} from '../output/input.js'
-import {isProgramPath, spawnProgram} from './executables.js'
-import type {SettingsLayer} from './layers.js'
+import {ConfigError, TimedOut} from '../lib/errors.ts'
+import {assertTrusted} from '../lib/file_owners.ts'
+import {shellSplit} from '../lib/shell_split.ts'
+import {pluralize} from '../lib/text.ts'
+import type {Context} from '../output/context.ts'
+import {decodeText} from '../output/input.ts'
+import {isProgramPath, spawnProgram} from './executables.ts'
+import type {SettingsLayer} from './layers.ts'
 
 /** The longest that a command may run, in seconds. That is enough for a user to touch a security key. */
 const maxTimeout = 60

@@ -1,16 +1,16 @@
-import type {TlsFiles} from '../client/http/options.js'
-import {UsageError} from '../lib/errors.js'
-import type {Context} from '../output/context.js'
-import {assertNoEmptyTarget} from './empty_variables.js'
+import type {TlsFiles} from '../client/http/options.ts'
+import {UsageError} from '../lib/errors.ts'
+import type {Context} from '../output/context.ts'
+import {assertNoEmptyTarget} from './empty_variables.ts'
 import {
   type ConnectionFlags,
   createEnvironmentLayer,
   createFlagLayer,
   findSetting,
   type SettingsLayer,
-} from './layers.js'
-import {type ExplicitValue, readProfiles} from './profiles.js'
-import {restrictToTarget} from './target.js'
+} from './layers.ts'
+import {type ExplicitValue, readProfiles} from './profiles.ts'
+import {restrictToTarget} from './target.ts'
 
 /**
  * Reads the layers in order of precedence: flags, the profile of --profile, environment variables, the default profile.

@@ -1,5 +1,5 @@
-import {isLoopback} from '../client/http/options.js'
-import {ConfigError} from '../lib/errors.js'
+import {isLoopback} from '../client/http/options.ts'
+import {ConfigError} from '../lib/errors.ts'
 import {
   findSetting,
   type SettingKey,
@@ -7,11 +7,11 @@ import {
   type SourcedValue,
   settingKeys,
   settingSpecs,
-} from './layers.js'
-import {assertLocalViaMatchesTarget} from './local_via.js'
-import {qualifyNodeName} from './node_name.js'
-import {isSocksProxy} from './proxies.js'
-import {type ParsedUrl, parseUrl} from './urls.js'
+} from './layers.ts'
+import {assertLocalViaMatchesTarget} from './local_via.ts'
+import {qualifyNodeName} from './node_name.ts'
+import {isSocksProxy} from './proxies.ts'
+import {type ParsedUrl, parseUrl} from './urls.ts'
 
 /** A management API URL, with the layer and setting that supplied it. Both are absent for the default URL. */
 export interface UrlSource {

@@ -1,10 +1,10 @@
 import {createPrivateKey, X509Certificate} from 'node:crypto'
-import type {TlsFile, TlsFiles, TlsOptions} from '../client/http/options.js'
-import {ConfigError} from '../lib/errors.js'
-import type {Context} from '../output/context.js'
-import {promptForSecret} from '../output/prompt.js'
-import {readSettingFile} from './profiles.js'
-import {readSystemCa, splitCertificates} from './system_ca.js'
+import type {TlsFile, TlsFiles, TlsOptions} from '../client/http/options.ts'
+import {ConfigError} from '../lib/errors.ts'
+import type {Context} from '../output/context.ts'
+import {promptForSecret} from '../output/prompt.ts'
+import {readSettingFile} from './profiles.ts'
+import {readSystemCa, splitCertificates} from './system_ca.ts'
 
 /**
  * Reads and validates the CA certificates, client certificate and private key. Without a CA file, the system's CAs are

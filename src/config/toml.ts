@@ -1,4 +1,4 @@
-import {ConfigError} from '../lib/errors.js'
+import {ConfigError} from '../lib/errors.ts'
 
 export type TomlTable = Readonly<Record<string, unknown>>
 

@@ -1,7 +1,7 @@
 import {unescape as unescapeUri} from 'node:querystring'
-import {stripUserinfo} from '../lib/redact.js'
-import {shellJoin} from '../lib/shell_quote.js'
-import type {SettingsLayer} from './layers.js'
+import {stripUserinfo} from '../lib/redact.ts'
+import {shellJoin} from '../lib/shell_quote.ts'
+import type {SettingsLayer} from './layers.ts'
 
 /** A management API URL, with its userinfo split off and decoded. */
 export interface ParsedUrl {

@@ -1,19 +1,19 @@
-import {ConfigError, UsageError} from '../lib/errors.js'
-import {assertTrusted} from '../lib/file_owners.js'
-import {mayNamePod} from '../model/pods.js'
-import type {Context} from '../output/context.js'
-import {type ConnectionFlags, findSetting, type SettingsLayer, type SourcedValue} from './layers.js'
-import {localVia} from './local_via.js'
-import {qualifyNodeName, resolveNodeNameWithUrl} from './node_name.js'
-import {readLayers} from './sources.js'
-import {findKubernetesTarget, hasAddress} from './target.js'
+import {ConfigError, UsageError} from '../lib/errors.ts'
+import {assertTrusted} from '../lib/file_owners.ts'
+import {mayNamePod} from '../model/pods.ts'
+import type {Context} from '../output/context.ts'
+import {type ConnectionFlags, findSetting, type SettingsLayer, type SourcedValue} from './layers.ts'
+import {localVia} from './local_via.ts'
+import {qualifyNodeName, resolveNodeNameWithUrl} from './node_name.ts'
+import {readLayers} from './sources.ts'
+import {findKubernetesTarget, hasAddress} from './target.ts'
 import {
   hasNodePlaceholder,
   type NodePlaceholders,
   parseTemplate,
   toPlaceholders,
   type ViaTemplate,
-} from './via_template.js'
+} from './via_template.ts'
 
 export interface ViaSettings {
   /** The command line that runs a CLI tool on the node. It is empty for `via = "local"`. */
@@ -79,7 +79,7 @@ export async function resolveViaSettings(
 }
 
 const resolveKubernetesCluster = async (context: Context, layers: readonly SettingsLayer[]) =>
-  (await import('./tunnels/kubernetes.js')).KubernetesCluster.resolve(context, layers)
+  (await import('./tunnels/kubernetes.ts')).KubernetesCluster.resolve(context, layers)
 
 async function resolveTemplate(via: SourcedValue<string>, node: SourcedValue<string> | undefined, hasUrl: boolean) {
   const template = via.value === localVia ? [] : parseTemplate(via)

@@ -1,9 +1,9 @@
 import {basename} from 'node:path'
-import {ConfigError} from '../lib/errors.js'
-import {toProgramName} from '../lib/redact.js'
-import {posixJoin} from '../lib/shell_quote.js'
-import {shellSplit} from '../lib/shell_split.js'
-import type {SourcedValue} from './layers.js'
+import {ConfigError} from '../lib/errors.ts'
+import {toProgramName} from '../lib/redact.ts'
+import {posixJoin} from '../lib/shell_quote.ts'
+import {shellSplit} from '../lib/shell_split.ts'
+import type {SourcedValue} from './layers.ts'
 
 /** The tokens of --via, which may contain the placeholders {node}, {host}, {short_host} and {command}. */
 export type ViaTemplate = readonly string[]

@@ -1,5 +1,5 @@
 import {unescape as percentDecode} from 'node:querystring'
-import {isObject, type Json} from './json.js'
+import {isObject, type Json} from './json.ts'
 
 /**
  * `URL` cannot be used, because it rejects a user without a host.

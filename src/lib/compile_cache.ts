@@ -1,7 +1,7 @@
 import {existsSync, lstatSync, mkdirSync, readdirSync, realpathSync, rmSync} from 'node:fs'
 import {enableCompileCache, getCompileCacheDir} from 'node:module'
 import {basename, dirname, isAbsolute, join} from 'node:path'
-import {locateXdgDirectory} from './home_directory.js'
+import {locateXdgDirectory} from './home_directory.ts'
 
 /** Node.js never removes the entries of its earlier versions, or those of an installation that is gone. */
 const maxAgeMs = 30 * 24 * 3600 * 1000

@@ -1,4 +1,4 @@
-import {toClause} from './text.js'
+import {toClause} from './text.ts'
 
 /** The exit codes, named after sysexits.h where possible. Other modules refer to them only by name. */
 export const exitCodes = {
@@ -135,13 +135,12 @@ export const isPartialFailure = (error: unknown): boolean => isOfKind(error, 'pa
  * instead of writing that phrase yourself, so that `explainError` can correct it if a write was in fact sent.
  */
 export class NothingChanged extends ToolError {
+  readonly reason: string
+
   /** @param reason one or more sentences, starting in lower case */
-  constructor(
-    readonly reason: string,
-    exit: ExitName = 'differs',
-    options?: ToolErrorOptions,
-  ) {
+  constructor(reason: string, exit: ExitName = 'differs', options?: ToolErrorOptions) {
     super(`nothing was changed: ${reason}`, exit, options)
+    this.reason = reason
   }
 }
 
@@ -153,31 +152,31 @@ export class UsageError extends ToolError {
   /** Creates the error for a node name that turns out not to be a cluster member. */
   static notClusterMember = (node: string) =>
     new UsageError(`node ${node} is not a member of the cluster`, 'usage', 'Error')
+  readonly heading: string
 
-  constructor(
-    message: string,
-    exit: ExitName = 'usage',
-    readonly heading = 'Error (argument validation)',
-  ) {
+  constructor(message: string, exit: ExitName = 'usage', heading = 'Error (argument validation)') {
     super(message, exit)
+    this.heading = heading
   }
 }
 
 /** Thrown for requested columns that a list does not have (exit code 64). */
 export class UnknownColumns extends UsageError {
-  constructor(readonly names: readonly string[]) {
+  readonly names: readonly string[]
+
+  constructor(names: readonly string[]) {
     super(`Info key(s) ${names.join(',')} are not supported`)
+    this.names = names
   }
 }
 
 /** ECONNREFUSED on a direct connection to a URL that has not responded before, and may be wrong (exit code 69). */
 export class ConnectionRefused extends ToolError {
-  constructor(
-    readonly url: string,
-    advice: string,
-    options: ErrorOptions,
-  ) {
+  readonly url: string
+
+  constructor(url: string, advice: string, options: ErrorOptions) {
     super({summary: `${url} refused the connection`, detail: advice}, 'unavailable', options)
+    this.url = url
   }
 }
 
@@ -204,15 +203,15 @@ export class AlreadyReported extends ToolError {
 
 /** Thrown for an operation that the management API does not support, but --via does (exit code 69). */
 export class MissingFromApi extends ToolError {
+  readonly limitation: string
+
   /**
    * @param limitation a clause that says what the API cannot do
    * @param advice a workaround other than --via
    */
-  constructor(
-    readonly limitation: string,
-    advice = '',
-  ) {
+  constructor(limitation: string, advice = '') {
     super({summary: limitation, detail: advice ? `${advice}.` : undefined}, 'unavailable')
+    this.limitation = limitation
   }
 }
 
@@ -285,12 +284,11 @@ export type TimeoutKind = 'deadline' | 'connect' | 'idle'
 
 /** Thrown when the broker, or another party such as ssh or an OAuth issuer, takes too long (exit code 75). */
 export class TimedOut extends ToolError {
-  constructor(
-    readonly limit: TimeoutKind,
-    message: string | Explanation,
-    options: ErrorOptions = {},
-  ) {
+  readonly limit: TimeoutKind
+
+  constructor(limit: TimeoutKind, message: string | Explanation, options: ErrorOptions = {}) {
     super(message, 'temporary', options)
+    this.limit = limit
   }
 }
 
@@ -314,18 +312,20 @@ export class ResponseOverdue extends TimedOut {
  */
 export class UnknownOutcome extends ToolError {
   override readonly summary: string
+  override readonly cause: ToolError
+  readonly description: string
+  readonly isSettled: boolean
 
   /**
    * @param description a sentence that identifies the change
    * @param isSettled whether the outcome, although unknown, is final. False after a timeout, because the broker may still
    *   apply the change later.
    */
-  constructor(
-    override readonly cause: ToolError,
-    readonly description: string,
-    readonly isSettled: boolean,
-  ) {
+  constructor(cause: ToolError, description: string, isSettled: boolean) {
     super(`${cause.message} ${description}`, cause.exit, {cause})
+    this.cause = cause
+    this.description = description
+    this.isSettled = isSettled
     this.summary = cause.summary
   }
 
@@ -341,6 +341,11 @@ export type BrokerCause = 'inequivalentArgument' | 'userExists' | 'processNotFou
 
 /** A response with an error status. The exit code depends on the status. */
 export class HttpError extends ToolError {
+  readonly status: number
+  readonly reason: string
+  readonly body: Readonly<Record<string, unknown>>
+  readonly brokerCause: BrokerCause | undefined
+
   /**
    * @param reason the decoded `reason` field of the response, or else its `error` field
    * @param message names the URL, what happened and what to do
@@ -348,13 +353,17 @@ export class HttpError extends ToolError {
    * @param brokerCause what `reason` means, if it is recognised
    */
   constructor(
-    readonly status: number,
-    readonly reason: string,
+    status: number,
+    reason: string,
     message: string | Explanation,
-    readonly body: Readonly<Record<string, unknown>> = {},
-    readonly brokerCause?: BrokerCause,
+    body: Readonly<Record<string, unknown>> = {},
+    brokerCause?: BrokerCause,
   ) {
     super(message, statusToExit(status))
+    this.status = status
+    this.reason = reason
+    this.body = body
+    this.brokerCause = brokerCause
   }
 
   static is(error: unknown, ...statuses: number[]): error is HttpError {
@@ -400,13 +409,16 @@ function statusToExit(status: number): ExitName {
  * override the message with `errorTexts`, because rabbitmqctl's text differs from command to command.
  */
 export abstract class BrokerError extends ToolError {
+  readonly subject: string
+
   /** @param subject the name of the affected resource, such as a user or virtual host */
   constructor(
-    readonly subject: string,
+    subject: string,
     message: string | Explanation,
     exit: ExitName,
     options: ToolErrorOptions = {layout: 'block'},
   ) {
     super(message, exit, options)
+    this.subject = subject
   }
 }

@@ -1,9 +1,9 @@
 import type {Stats} from 'node:fs'
 import {access, constants, lstat, readFile, readlink} from 'node:fs/promises'
 import {join, resolve} from 'node:path'
-import {ConfigError} from './errors.js'
-import {shellJoin} from './shell_quote.js'
-import {endSentence} from './text.js'
+import {ConfigError} from './errors.ts'
+import {shellJoin} from './shell_quote.ts'
+import {endSentence} from './text.ts'
 
 /** Why other users could have modified a file, and how to prevent that, each as a clause. */
 export interface OwnershipProblem {

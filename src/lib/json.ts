@@ -1,5 +1,5 @@
-import {compareBytes} from './byte_order.js'
-import {Float} from './float.js'
+import {compareBytes} from './byte_order.ts'
+import {Float} from './float.ts'
 
 /** The JSON values that `parse` returns. */
 export type Json = string | number | bigint | boolean | null | Float | readonly Json[] | JsonObject

@@ -1,5 +1,5 @@
-import type {Float} from './float.js'
-import {pluralize, selectPlural} from './text.js'
+import type {Float} from './float.ts'
+import {pluralize, selectPlural} from './text.ts'
 
 /** V8 creates the formatter on first use, which takes 15 ms, and then reuses it. */
 const formatWithSeparators = (value: number | bigint): string => value.toLocaleString('en-US')

@@ -1,7 +1,7 @@
 /** Matches untrusted regular expressions in bounded time. Every pattern from a broker or a file is matched here. */
 
 import {createContext, Script} from 'node:vm'
-import {ToolError} from './errors.js'
+import {ToolError} from './errors.ts'
 
 /** The processor time that a group of patterns may use: one second, plus a millisecond for each distinct name. */
 export class MatchBudget {
@@ -187,9 +187,12 @@ function countRounds({symbol, min, range}: Quantifier, maxRepeats: number): Roun
 class GroupPaths {
   #beforeLastAtom = 1
   #lastAtom = 1
+  readonly earlierAlternatives: number
 
   /** @param earlierAlternatives the paths through the alternatives before the current one: 2 at `c` in `(a|b|c)` */
-  constructor(readonly earlierAlternatives = 0) {}
+  constructor(earlierAlternatives = 0) {
+    this.earlierAlternatives = earlierAlternatives
+  }
 
   get count(): number {
     return this.earlierAlternatives + this.#beforeLastAtom * this.#lastAtom

@@ -1,4 +1,4 @@
-import {clock} from './clock.js'
+import {clock} from './clock.ts'
 
 interface PollOptions<T> {
   until: (value: T) => boolean

@@ -1,4 +1,4 @@
-import {posixQuote} from './shell_quote.js'
+import {posixQuote} from './shell_quote.ts'
 
 /** Whether an argument looks like a flag. `-`, `- x` and negative numbers do not. */
 export const isFlag = (arg: string): boolean =>
@@ -118,9 +118,12 @@ class JsonFieldTracker {
   readonly #isSecretByName = new Map<string, boolean>()
   #field: JsonField = {name: '', secretName: undefined}
   #followsName = false
+  readonly isJwk: boolean
 
   /** @param isJwk whether the text may contain a JSON Web Key (RFC 7518), whose fields such as `d` are secrets */
-  constructor(readonly isJwk: boolean) {}
+  constructor(isJwk: boolean) {
+    this.isJwk = isJwk
+  }
 
   /** Returns the field of a value, or `undefined` for a bracket or a name. `colon` includes preceding whitespace. */
   read(token: string, colon: string | undefined): JsonField | undefined {

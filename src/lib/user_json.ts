@@ -1,13 +1,15 @@
-import {isTooDeep, type Json, parseNumber} from './json.js'
+import {isTooDeep, type Json, parseNumber} from './json.ts'
 
 /** JSON that cannot be used. The message, such as `12:5: unexpected comma`, quotes no value, which may be a secret. */
 export class InvalidJson extends SyntaxError {
+  readonly reason: string
+  readonly position: string | undefined
+
   /** @param position the line and column, such as `12:5` */
-  constructor(
-    readonly reason: string,
-    readonly position?: string,
-  ) {
+  constructor(reason: string, position?: string) {
     super(position ? `${position}: ${reason}` : reason)
+    this.reason = reason
+    this.position = position
   }
 }
 

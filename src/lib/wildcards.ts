@@ -1,4 +1,4 @@
-import {shellQuote} from './shell_quote.js'
+import {shellQuote} from './shell_quote.ts'
 
 /** Converts a wildcard pattern, in which `*` matches any text and `?` one character, to a regular expression. */
 export function wildcardsToRegExp(pattern: string): RegExp {

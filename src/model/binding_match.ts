@@ -1,6 +1,6 @@
-import {isSameJson, type JsonObject} from '../lib/json.js'
-import {includesPattern, matchesKey, overlapsPattern, toWords, type Words} from './topics.js'
-import type {Binding} from './topology.js'
+import {isSameJson, type JsonObject} from '../lib/json.ts'
+import {includesPattern, matchesKey, overlapsPattern, toWords, type Words} from './topics.ts'
+import type {Binding} from './topology.ts'
 
 /** Whether an outcome, such as matching a binding, holds for all of a set of messages, possibly for some, or for none. */
 export type Certainty = 'certainly' | 'possibly' | 'never'

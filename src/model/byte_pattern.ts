@@ -1,6 +1,6 @@
-import {compilePcre, type Letters, UnsupportedPattern} from '../lib/erlang/pcre.js'
-import {ToolError} from '../lib/errors.js'
-import {createMatcher, MatchBudget, PatternSet} from '../lib/patterns.js'
+import {compilePcre, type Letters, UnsupportedPattern} from '../lib/erlang/pcre.ts'
+import {ToolError} from '../lib/errors.ts'
+import {createMatcher, MatchBudget, PatternSet} from '../lib/patterns.ts'
 
 /**
  * Compiles a PCRE pattern with the broker's semantics: it is unanchored and matches the UTF-8 bytes of a name. Patterns

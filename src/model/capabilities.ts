@@ -1,5 +1,5 @@
-import {toNaturalSortKey} from '../lib/byte_order.js'
-import {MissingFromApi, type ToolError, UnsupportedFeature} from '../lib/errors.js'
+import {toNaturalSortKey} from '../lib/byte_order.ts'
+import {MissingFromApi, type ToolError, UnsupportedFeature} from '../lib/errors.ts'
 
 /** The versions of RabbitMQ that have a capability. */
 interface VersionRange {

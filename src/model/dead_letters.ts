@@ -1,6 +1,6 @@
-import type {Certainty, Messages} from './binding_match.js'
-import type {Retention} from './retention.js'
-import type {Routing} from './routing.js'
+import type {Certainty, Messages} from './binding_match.ts'
+import type {Retention} from './retention.ts'
+import type {Routing} from './routing.ts'
 
 /** Where the dead letters of a queue go. */
 export interface DeadLetterRoute {

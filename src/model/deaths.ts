@@ -1,4 +1,4 @@
-import {isObject, type JsonObject} from '../lib/json.js'
+import {isObject, type JsonObject} from '../lib/json.ts'
 
 /**
  * An entry of the `x-death` header. It records how often a message was dead-lettered from one queue for one reason. The

@@ -1,12 +1,12 @@
-import {compareBytes} from '../lib/byte_order.js'
-import {mapValues} from '../lib/collections.js'
-import {ToolError} from '../lib/errors.js'
-import type {Json, JsonObject} from '../lib/json.js'
-import {compileBytePatterns} from './byte_pattern.js'
-import {type Capability, supports} from './capabilities.js'
-import type {NamedPolicy, Policy} from './policy.js'
-import type {Queue} from './queue.js'
-import {mqttQos0Type} from './queue_counts.js'
+import {compareBytes} from '../lib/byte_order.ts'
+import {mapValues} from '../lib/collections.ts'
+import {ToolError} from '../lib/errors.ts'
+import type {Json, JsonObject} from '../lib/json.ts'
+import {compileBytePatterns} from './byte_pattern.ts'
+import {type Capability, supports} from './capabilities.ts'
+import type {NamedPolicy, Policy} from './policy.ts'
+import type {Queue} from './queue.ts'
+import {mqttQos0Type} from './queue_counts.ts'
 
 /** What policies are matched against: an exchange name, or a queue name and type. The object need not exist. */
 export type PolicyTarget = ({queue: string; type: string} | {exchange: string}) & {

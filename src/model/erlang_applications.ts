@@ -1,4 +1,4 @@
-import {supports} from './capabilities.js'
+import {supports} from './capabilities.ts'
 
 /** The applications of Erlang/OTP and of the RabbitMQ core, across all versions. They are not plugins. */
 const coreApplications = new Set(

@@ -1,6 +1,6 @@
 import {createHash} from 'node:crypto'
-import {groupBy} from '../lib/collections.js'
-import type {Binding, Exchange} from './topology.js'
+import {groupBy} from '../lib/collections.ts'
+import type {Binding, Exchange} from './topology.ts'
 
 // A consumer sees the exchange that a message was last published to, and may publish to it again, as Celery does to retry
 // a task. rmqctl therefore delivers messages to a queue through its lasting exchange, which it does not delete.

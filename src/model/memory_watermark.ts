@@ -1,5 +1,5 @@
-import {termToString} from '../lib/erlang/parse.js'
-import {atomName, Float, type Term, Tuple} from '../lib/erlang/term.js'
+import {termToString} from '../lib/erlang/parse.ts'
+import {atomName, Float, type Term, Tuple} from '../lib/erlang/term.ts'
 
 /** The memory high watermark, as a fraction of the node's memory or in bytes. */
 export type MemoryWatermark = {relative: Float} | {absolute: number}

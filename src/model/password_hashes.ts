@@ -1,7 +1,7 @@
 /** @see https://www.rabbitmq.com/docs/passwords */
 
 import {createHash, pbkdf2Sync, randomBytes, timingSafeEqual} from 'node:crypto'
-import type {JsonObject} from '../lib/json.js'
+import type {JsonObject} from '../lib/json.ts'
 
 /** A stored hash is the salt, followed by the digest. */
 interface HashAlgorithm {

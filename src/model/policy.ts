@@ -1,5 +1,5 @@
-import type {JsonObject} from '../lib/json.js'
-import {supports} from './capabilities.js'
+import type {JsonObject} from '../lib/json.ts'
+import {supports} from './capabilities.ts'
 
 export type Policy = {
   pattern: string

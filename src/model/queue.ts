@@ -1,5 +1,5 @@
-import type {JsonObject} from '../lib/json.js'
-import type {PollCounters} from './polling.js'
+import type {JsonObject} from '../lib/json.ts'
+import type {PollCounters} from './polling.ts'
 
 /**
  * Marks a queue whose counts come from the statistics, because `enable_queue_totals` was unavailable: `always` before

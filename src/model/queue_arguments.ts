@@ -1,5 +1,5 @@
-import {type JsonObject, toCanonicalJson} from '../lib/json.js'
-import {type Capability, supports} from './capabilities.js'
+import {type JsonObject, toCanonicalJson} from '../lib/json.ts'
+import {type Capability, supports} from './capabilities.ts'
 
 /** The classic queue arguments that quorum queues reject (3.10.8 to 4.3.6). */
 export const classicArguments = ['x-max-priority', 'x-queue-mode', 'x-queue-version', 'x-queue-master-locator']

@@ -1,6 +1,6 @@
-import {ToolError} from '../lib/errors.js'
-import {pluralize} from '../lib/text.js'
-import {countsFromStatistics, type Queue} from './queue.js'
+import {ToolError} from '../lib/errors.ts'
+import {pluralize} from '../lib/text.ts'
+import {countsFromStatistics, type Queue} from './queue.ts'
 
 /**
  * A number of messages, bytes, consumers or channels. It is `'unknown'` if the API reports none, as for a queue that is

@@ -1,5 +1,5 @@
-import {isObject, type Json, type JsonObject} from '../lib/json.js'
-import type {FeatureName} from './capabilities.js'
+import {isObject, type Json, type JsonObject} from '../lib/json.ts'
+import type {FeatureName} from './capabilities.ts'
 
 // Finds the features that the settings of an object need. An older broker accepts and ignores most settings that it
 // does not know, so they have to be checked before the request.

@@ -1,8 +1,8 @@
-import type {Json} from '../lib/json.js'
-import {formatDuration} from '../lib/numbers.js'
-import {supports} from './capabilities.js'
-import type {EffectivePolicy} from './effective_policy.js'
-import type {Queue} from './queue.js'
+import type {Json} from '../lib/json.ts'
+import {formatDuration} from '../lib/numbers.ts'
+import {supports} from './capabilities.ts'
+import type {EffectivePolicy} from './effective_policy.ts'
+import type {Queue} from './queue.ts'
 
 /** The limits that apply to messages waiting in a classic or quorum queue. */
 export const backlogLimits = ['max-length', 'max-length-bytes', 'message-ttl', 'expires'] as const

@@ -1,6 +1,6 @@
-import {compareBytes} from '../lib/byte_order.js'
-import {groupBy} from '../lib/collections.js'
-import {type JsonObject, toCanonicalJson} from '../lib/json.js'
+import {compareBytes} from '../lib/byte_order.ts'
+import {groupBy} from '../lib/collections.ts'
+import {type JsonObject, toCanonicalJson} from '../lib/json.ts'
 import {
   type Certainty,
   createTopicBudget,
@@ -8,11 +8,11 @@ import {
   matchBinding,
   singleTargetTypes,
   toBoundMessages,
-} from './binding_match.js'
-import {findLastingExchanges} from './lasting_exchanges.js'
-import type {NamedPolicy} from './policy.js'
-import {TopicTrie} from './topics.js'
-import type * as topology from './topology.js'
+} from './binding_match.ts'
+import {findLastingExchanges} from './lasting_exchanges.ts'
+import type {NamedPolicy} from './policy.ts'
+import {TopicTrie} from './topics.ts'
+import type * as topology from './topology.ts'
 
 type Binding = Omit<topology.Binding, 'properties_key'>
 type Exchange = Pick<topology.Exchange, 'name' | 'type' | 'arguments' | 'policy'> &

@@ -82,8 +82,11 @@ const toIndexedWords = (key: string): Words => {
 export class TopicTrie<T> {
   readonly #children = new Map<string, TopicTrie<T>>()
   readonly #items: T[] = []
+  readonly word: string
 
-  constructor(readonly word = '') {}
+  constructor(word = '') {
+    this.word = word
+  }
 
   add(key: string, item: T): void {
     let node: TopicTrie<T> = this

@@ -1,4 +1,4 @@
-import type {JsonObject} from '../lib/json.js'
+import type {JsonObject} from '../lib/json.ts'
 
 export interface Exchange {
   /** The name, which is empty for the default exchange. */

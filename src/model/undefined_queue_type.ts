@@ -1,7 +1,7 @@
 // Up to 3.13, the API reports the string `undefined` as the default queue type of a virtual host that has none. If a
 // tool writes that back, the broker stores it as `x-queue-type` of every new queue. From 4.1.8 and 4.2.3 on, clients get
 // 406 when they redeclare such a queue.
-import {isObject, type Json, type JsonObject, omitFields} from '../lib/json.js'
+import {isObject, type Json, type JsonObject, omitFields} from '../lib/json.ts'
 
 /** Whether the arguments of a queue have `x-queue-type: "undefined"`. */
 export const hasUndefinedQueueType = (args: Json | undefined): boolean =>

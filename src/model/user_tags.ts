@@ -1,4 +1,4 @@
-import {findMisspelled} from '../lib/spelling.js'
+import {findMisspelled} from '../lib/spelling.ts'
 
 /**
  * The tags that RabbitMQ interprets. It stores any other without complaint.

@@ -1,12 +1,12 @@
-import {type JsonObject, toCanonicalJson} from '../lib/json.js'
-import type {QueueDefinition, QueueState} from './behaviour/settings.js'
-import type {Messages} from './binding_match.js'
-import {type DeadLetterRoute, findDeadLetterRoute} from './dead_letters.js'
-import {type EffectivePolicy, type PolicyRules, resolvePossiblePolicies} from './effective_policy.js'
-import type {Queue} from './queue.js'
-import {type Count, countOf, hasStaleCounts, sumOf} from './queue_counts.js'
-import {Retention} from './retention.js'
-import {NotLoaded, Routing, type Topology} from './routing.js'
+import {type JsonObject, toCanonicalJson} from '../lib/json.ts'
+import type {QueueDefinition, QueueState} from './behaviour/settings.ts'
+import type {Messages} from './binding_match.ts'
+import {type DeadLetterRoute, findDeadLetterRoute} from './dead_letters.ts'
+import {type EffectivePolicy, type PolicyRules, resolvePossiblePolicies} from './effective_policy.ts'
+import type {Queue} from './queue.ts'
+import {type Count, countOf, hasStaleCounts, sumOf} from './queue_counts.ts'
+import {Retention} from './retention.ts'
+import {NotLoaded, Routing, type Topology} from './routing.ts'
 
 /** A message count, and the total size of the message bodies in bytes. */
 export interface Volume {
@@ -73,8 +73,11 @@ export class VhostState {
   #routing: Routing | undefined
   #hasRejectingQueues: boolean | undefined
   #origin: VhostState | undefined
+  readonly facts: VhostFacts
 
-  constructor(readonly facts: VhostFacts) {}
+  constructor(facts: VhostFacts) {
+    this.facts = facts
+  }
 
   get queues(): QueueRecord[] {
     const {queues, hasAllQueues} = this.facts

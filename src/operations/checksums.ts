@@ -1,11 +1,11 @@
 import {createHash} from 'node:crypto'
-import * as policies from '../client/api/policies/index.js'
-import * as session from '../client/api/session/index.js'
-import * as users from '../client/api/users/index.js'
-import {ignoreNotFound} from '../client/broker_errors.js'
-import type {HttpClient} from '../client/http/client.js'
-import {isForbidden} from '../lib/errors.js'
-import {isObject, type Json, toCanonicalJson} from '../lib/json.js'
+import * as policies from '../client/api/policies/index.ts'
+import * as session from '../client/api/session/index.ts'
+import * as users from '../client/api/users/index.ts'
+import {ignoreNotFound} from '../client/broker_errors.ts'
+import type {HttpClient} from '../client/http/client.ts'
+import {isForbidden} from '../lib/errors.ts'
+import {isObject, type Json, toCanonicalJson} from '../lib/json.ts'
 
 // A journal is a global parameter, which every policymaker of every virtual host can write. So a run also stores the
 // journal's checksum, in an object that only a user with the rights for the journal's changes can write.

@@ -1,11 +1,11 @@
-import * as nodes from '../client/api/nodes/index.js'
-import {fetchPolicyRules} from '../client/api/policies/rules.js'
-import {createRequest} from '../client/api/queues/request.js'
-import {noStatistics} from '../client/api/statistics.js'
-import type {HttpClient} from '../client/http/client.js'
-import {countBy} from '../lib/collections.js'
-import {findUnknownPolicy, resolveEffectivePolicy} from '../model/effective_policy.js'
-import type {Queue} from '../model/queue.js'
+import * as nodes from '../client/api/nodes/index.ts'
+import {fetchPolicyRules} from '../client/api/policies/rules.ts'
+import {createRequest} from '../client/api/queues/request.ts'
+import {noStatistics} from '../client/api/statistics.ts'
+import type {HttpClient} from '../client/http/client.ts'
+import {countBy} from '../lib/collections.ts'
+import {findUnknownPolicy, resolveEffectivePolicy} from '../model/effective_policy.ts'
+import type {Queue} from '../model/queue.ts'
 
 const locatorSettings = ['queue-leader-locator', 'queue-master-locator']
 

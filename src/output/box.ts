@@ -1,6 +1,6 @@
 import Table from 'cli-table3'
 import {strlen} from 'cli-table3/src/utils.js'
-import {type CellGrid, measureColumns} from './layout.js'
+import {type CellGrid, measureColumns} from './layout.ts'
 
 /**
  * The run time of cli-table3 is quadratic in the number of rows, and grows even faster with the height of a row. Long

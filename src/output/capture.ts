@@ -1,8 +1,8 @@
 import {Readable} from 'node:stream'
 
-import type {Context} from './context.js'
-import {type Input, Io, type Output} from './io.js'
-import {Shutdown} from './signals.js'
+import type {Context} from './context.ts'
+import {type Input, Io, type Output} from './io.ts'
+import {Shutdown} from './signals.ts'
 
 interface CaptureOptions {
   /** The stream on which the output will be printed. The nested command formats for it, but without colours. */

@@ -1,6 +1,6 @@
-import {formatAddressTuple} from '../lib/erlang/address.js'
-import {formatNumberTerm, formatOnOneLine, prettyPrint} from '../lib/erlang/print.js'
-import {Atom, atomName, Bytes, isList, isNumber, type Term, TermMap, Tuple} from '../lib/erlang/term.js'
+import {formatAddressTuple} from '../lib/erlang/address.ts'
+import {formatNumberTerm, formatOnOneLine, prettyPrint} from '../lib/erlang/print.ts'
+import {Atom, atomName, Bytes, isList, isNumber, type Term, TermMap, Tuple} from '../lib/erlang/term.ts'
 
 /** Formats a value as rabbitmqctl does in tables. */
 export function formatCell(term: Term): string {

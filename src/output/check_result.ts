@@ -1,6 +1,6 @@
-import type {Term} from '../lib/erlang/term.js'
-import type {ErrorLayout} from '../lib/errors.js'
-import type {Metric, PluginResult} from './nagios.js'
+import type {Term} from '../lib/erlang/term.ts'
+import type {ErrorLayout} from '../lib/errors.ts'
+import type {Metric, PluginResult} from './nagios.ts'
 
 /** The result of a health check. `Printer.printCheck` formats it as text, as an object, or for Nagios. */
 export interface CheckResult {

@@ -1,8 +1,8 @@
-import {compareBytes} from '../lib/byte_order.js'
-import {amqpTable, atom, atoms, jsonToTerm, propertyList, type Row, type Term, TermMap} from '../lib/erlang/term.js'
-import {UnknownColumns} from '../lib/errors.js'
-import {isObject, type Json, type JsonObject} from '../lib/json.js'
-import {formatCell} from './cell.js'
+import {compareBytes} from '../lib/byte_order.ts'
+import {amqpTable, atom, atoms, jsonToTerm, propertyList, type Row, type Term, TermMap} from '../lib/erlang/term.ts'
+import {UnknownColumns} from '../lib/errors.ts'
+import {isObject, type Json, type JsonObject} from '../lib/json.ts'
+import {formatCell} from './cell.ts'
 
 /** A column of a list: the response fields that it requires, and how to convert them to a term. */
 export interface Column<R> {

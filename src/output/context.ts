@@ -1,7 +1,7 @@
 import type {Writable} from 'node:stream'
 
-import {type Input, Io, type Output} from './io.js'
-import {Shutdown} from './signals.js'
+import {type Input, Io, type Output} from './io.ts'
+import {Shutdown} from './signals.ts'
 
 /** A command's access to its process. A command that runs another derives a child: `{...context, io}`. */
 export interface Context {

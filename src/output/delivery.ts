@@ -1,8 +1,8 @@
 import {fstatSync, fsyncSync} from 'node:fs'
 
-import {UsageError} from '../lib/errors.js'
-import type {Context} from './context.js'
-import type {Io} from './io.js'
+import {UsageError} from '../lib/errors.ts'
+import type {Context} from './context.ts'
+import type {Io} from './io.ts'
 
 /**
  * Call this before the first request of a command that removes the messages it prints.

@@ -1,6 +1,6 @@
-import type {Output} from './io.js'
-import {escapeLineForTerminal, wrapLine} from './terminal.js'
-import {wrapText} from './width.js'
+import type {Output} from './io.ts'
+import {escapeLineForTerminal, wrapLine} from './terminal.ts'
+import {wrapText} from './width.ts'
 
 /** The width at which to wrap text. Unlimited in a pipe, so that grep matches whole entries. */
 export const getWrapWidth = (stream: Output): number => (stream.isTTY && stream.columns) || Number.POSITIVE_INFINITY

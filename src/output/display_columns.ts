@@ -1,4 +1,4 @@
-import {isInteger, isNumber, type Row, type Term} from '../lib/erlang/term.js'
+import {isInteger, isNumber, type Row, type Term} from '../lib/erlang/term.ts'
 import {
   formatApproximateDuration,
   formatCount,
@@ -7,13 +7,13 @@ import {
   formatPerSecond,
   formatSize,
   maxOf,
-} from '../lib/numbers.js'
-import {formatCell} from './cell.js'
-import {type DisplayFormat, findColumn} from './columns.js'
-import type {FormatOptions} from './formatters/formatter.js'
-import {truncateCells} from './layout.js'
-import {escapeLineForTerminal} from './terminal.js'
-import {measureWidth} from './width.js'
+} from '../lib/numbers.ts'
+import {formatCell} from './cell.ts'
+import {type DisplayFormat, findColumn} from './columns.ts'
+import type {FormatOptions} from './formatters/formatter.ts'
+import {truncateCells} from './layout.ts'
+import {escapeLineForTerminal} from './terminal.ts'
+import {measureWidth} from './width.ts'
 
 /** A column with human-readable values. */
 export interface DisplayColumn {

@@ -2,7 +2,7 @@ import {randomUUID} from 'node:crypto'
 import {rmSync, type Stats} from 'node:fs'
 import {type FileHandle, lstat, open, realpath, rename, rm, stat, writeFile} from 'node:fs/promises'
 import {dirname, join} from 'node:path'
-import type {Shutdown} from './signals.js'
+import type {Shutdown} from './signals.ts'
 
 /**
  * Writes a file atomically, by renaming a temporary file. A new file is readable only by its owner. A replaced file

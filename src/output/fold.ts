@@ -1,5 +1,5 @@
-import {commandMarker} from '../lib/text.js'
-import {fillLines, measureWidth} from './width.js'
+import {commandMarker} from '../lib/text.ts'
+import {fillLines, measureWidth} from './width.ts'
 
 /** Matches a word and the spaces before it. Quoted text is one word, but `queue's` starts no quotation. */
 const wordPattern = / *(?:\\[^ ]|(?<!\w)'[^']*'|"[^"]*"|[^ ])+/g

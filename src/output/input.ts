@@ -7,8 +7,8 @@ import {closeSync, createReadStream, openSync, readSync} from 'node:fs'
 import {open} from 'node:fs/promises'
 import type {Readable} from 'node:stream'
 
-import {ToolError} from '../lib/errors.js'
-import type {Io} from './io.js'
+import {ToolError} from '../lib/errors.ts'
+import type {Io} from './io.ts'
 
 /**
  * The size limits of input, in megabytes. `settings` is for configuration and credentials, `document` for JSON, and
@@ -18,15 +18,15 @@ export const inputLimits = {settings: 10, batch: 10, yaml: 30, document: 100, me
 
 /** Input that cannot be used (exit code 65). The message does not quote the input, which may contain secrets. */
 class UnreadableInput extends ToolError {
+  readonly code: string
+
   /**
    * @param source the name of the input, such as `standard input`
    * @param code the reason. It stands in for a file system error code such as ENOENT, so that callers can report both alike.
    */
-  constructor(
-    source: string,
-    readonly code: string,
-  ) {
+  constructor(source: string, code: string) {
     super(`${source} is ${code}.`, 'dataError')
+    this.code = code
   }
 }
 

@@ -1,10 +1,10 @@
 import type {Readable} from 'node:stream'
-import {clock} from '../lib/clock.js'
-import {toClause} from '../lib/text.js'
-import {foldText} from './fold.js'
-import {type Activity, ProgressLine} from './progress.js'
-import {Redactor} from './redactor.js'
-import {escapeForTerminal, escapeLineForTerminal, escapeStyledForTerminal, joinLines} from './terminal.js'
+import {clock} from '../lib/clock.ts'
+import {toClause} from '../lib/text.ts'
+import {foldText} from './fold.ts'
+import {type Activity, ProgressLine} from './progress.ts'
+import {Redactor} from './redactor.ts'
+import {escapeForTerminal, escapeLineForTerminal, escapeStyledForTerminal, joinLines} from './terminal.ts'
 
 /** How often a long wait may log its progress. The same line is repeated only after `waitLogRepeatMs`. */
 const waitLogIntervalMs = 5000
@@ -83,13 +83,11 @@ export class Io {
   readonly #waitLogTimes = new Map<string, number>()
   #progress: ProgressLine | undefined
   #deferredLine: string | undefined
+  readonly options: IoOptions
 
   /** @param parent the `Io` of the command that runs this one */
-  constructor(
-    streams: Streams,
-    readonly options: IoOptions,
-    parent?: Io,
-  ) {
+  constructor(streams: Streams, options: IoOptions, parent?: Io) {
+    this.options = options
     this.#streams = streams
     this.stdout = streams.stdout
     this.stderr = streams.stderr

@@ -1,7 +1,7 @@
-import {formatNumberTerm} from '../lib/erlang/print.js'
-import {atomName, Bytes, getPairs, isList, isNumber, type Row, type Term, TermMap, Tuple} from '../lib/erlang/term.js'
-import type {FormatOptions} from './formatters/formatter.js'
-import {escapeControlCharacters} from './terminal.js'
+import {formatNumberTerm} from '../lib/erlang/print.ts'
+import {atomName, Bytes, getPairs, isList, isNumber, type Row, type Term, TermMap, Tuple} from '../lib/erlang/term.ts'
+import type {FormatOptions} from './formatters/formatter.ts'
+import {escapeControlCharacters} from './terminal.ts'
 
 /** Formats a term as JSON on one line, as rabbitmqctl does. A list of pairs becomes an object. */
 export function formatJson(term: Term, options: FormatOptions): string {

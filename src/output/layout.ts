@@ -3,9 +3,9 @@
  * long lists: for 10,000 rows it needs 6 s, or 1.4 s in chunks, and this takes about 0.02 s.
  */
 
-import {groupValues} from '../lib/collections.js'
-import {maxOf} from '../lib/numbers.js'
-import {measureWidth, splitGraphemes} from './width.js'
+import {groupValues} from '../lib/collections.ts'
+import {maxOf} from '../lib/numbers.ts'
+import {measureWidth, splitGraphemes} from './width.ts'
 
 export type CellGrid = readonly (readonly string[])[]
 

@@ -1,7 +1,7 @@
-import {AlreadyReported, nagiosExitCodes} from '../lib/errors.js'
-import {redactSecrets} from '../lib/redact.js'
-import type {Io} from './io.js'
-import {escapeLineForTerminal} from './terminal.js'
+import {AlreadyReported, nagiosExitCodes} from '../lib/errors.ts'
+import {redactSecrets} from '../lib/redact.ts'
+import type {Io} from './io.ts'
+import {escapeLineForTerminal} from './terminal.ts'
 
 /** The inclusive bounds of a Nagios threshold. A value outside them raises an alert. */
 export interface Range {

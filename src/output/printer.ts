@@ -1,12 +1,12 @@
-import {type Row, type Term, Tuple, termMap} from '../lib/erlang/term.js'
-import {type ErrorLayout, type ExitName, ToolError} from '../lib/errors.js'
-import {type CheckResult, hasPassed} from './check_result.js'
-import type {AlignedListOptions, FormatOptions, ListPart} from './formatters/formatter.js'
-import {type FormatterName, loadFormatter, machineReadableFormatters} from './formatters/index.js'
-import type {Io} from './io.js'
-import {finishCheck} from './nagios.js'
-import {Redactor} from './redactor.js'
-import {escapeLineForTerminal} from './terminal.js'
+import {type Row, type Term, Tuple, termMap} from '../lib/erlang/term.ts'
+import {type ErrorLayout, type ExitName, ToolError} from '../lib/errors.ts'
+import {type CheckResult, hasPassed} from './check_result.ts'
+import type {AlignedListOptions, FormatOptions, ListPart} from './formatters/formatter.ts'
+import {type FormatterName, loadFormatter, machineReadableFormatters} from './formatters/index.ts'
+import type {Io} from './io.ts'
+import {finishCheck} from './nagios.ts'
+import {Redactor} from './redactor.ts'
+import {escapeLineForTerminal} from './terminal.ts'
 
 interface OutputFlags {
   formatter: string | undefined
@@ -43,17 +43,16 @@ export class Printer {
   }
   readonly #command: PrintingCommand
   readonly #flags: OutputFlags
+  defaultFormatter: FormatterName
+  readonly isExtension: boolean
 
   /**
    * @param command supplies the `io` to print to, which changes with each refresh of --watch
    * @param isExtension whether the command's messages are rmqctl's own prose, which need not match rabbitmqctl
    */
-  constructor(
-    command: PrintingCommand,
-    flags: OutputFlags,
-    public defaultFormatter: FormatterName,
-    readonly isExtension = false,
-  ) {
+  constructor(command: PrintingCommand, flags: OutputFlags, defaultFormatter: FormatterName, isExtension = false) {
+    this.defaultFormatter = defaultFormatter
+    this.isExtension = isExtension
     this.#command = command
     this.#flags = flags
   }

@@ -1,8 +1,8 @@
-import {clock} from '../lib/clock.js'
-import {toClause} from '../lib/text.js'
-import {isStdoutPiped} from './signals.js'
-import {escapeLineForTerminal} from './terminal.js'
-import {raiseSignal, terminationSignals} from './termination.js'
+import {clock} from '../lib/clock.ts'
+import {toClause} from '../lib/text.ts'
+import {isStdoutPiped} from './signals.ts'
+import {escapeLineForTerminal} from './terminal.ts'
+import {raiseSignal, terminationSignals} from './termination.ts'
 
 /** How long an `Activity` must run before the progress line shows it, by its `kind`. */
 const delayMs = {work: 1000, wait: 1000, response: 3000}

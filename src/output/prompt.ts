@@ -1,9 +1,9 @@
 import {createInterface} from 'node:readline'
 import {Writable} from 'node:stream'
-import type {Context} from './context.js'
-import {readTextLines} from './input.js'
-import {foldFor} from './io.js'
-import {raiseSignal} from './termination.js'
+import type {Context} from './context.ts'
+import {readTextLines} from './input.ts'
+import {foldFor} from './io.ts'
+import {raiseSignal} from './termination.ts'
 
 /**
  * Reads a password from stdin: the first line of a pipe, or a line typed at a terminal without echo. The line is

@@ -1,5 +1,5 @@
-import {type Row, type Term, TermMap, Tuple} from '../lib/erlang/term.js'
-import {escapePattern} from '../lib/text.js'
+import {type Row, type Term, TermMap, Tuple} from '../lib/erlang/term.ts'
+import {escapePattern} from '../lib/text.ts'
 
 /** Shorter strings are not redacted: they occur inside many others, and are too weak to count as secrets. */
 export const minSecretLength = 4

@@ -1,7 +1,7 @@
 import {type EventEmitter, errorMonitor} from 'node:events'
 import {fstatSync, writeFileSync} from 'node:fs'
-import {AlreadyReported, exitCodes} from '../lib/errors.js'
-import {type ShutdownHook, Termination, toSignalExitCode} from './termination.js'
+import {AlreadyReported, exitCodes} from '../lib/errors.ts'
+import {type ShutdownHook, Termination, toSignalExitCode} from './termination.ts'
 
 const outputErrorReasons: Record<string, string> = {
   ENOSPC: 'no space is left on the device',

@@ -1,4 +1,4 @@
-import {wrapText} from './width.js'
+import {wrapText} from './width.ts'
 
 const unsafeCharacters = /[\p{Cc}\p{Bidi_Control}]/gu
 

@@ -6,13 +6,13 @@ import {createInterface} from 'node:readline'
 import amqp from 'amqplib'
 import {expect, type TestContext, vi} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import type {Broker, CommandOutcome} from '../helpers/broker/index.js'
-import {drainQueue} from '../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {broker as sharedBroker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
-import type {Framework} from './frameworks.js'
+import {callApi} from '../helpers/broker/api.ts'
+import type {Broker, CommandOutcome} from '../helpers/broker/index.ts'
+import {drainQueue} from '../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {broker as sharedBroker} from '../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import type {Framework} from './frameworks.ts'
 
 /**
  * - `succeed` completes on the first attempt.
@@ -56,11 +56,10 @@ export class Application {
   #worker: ChildProcess | undefined
   #restartTimer: NodeJS.Timeout | undefined
   readonly #processes = new Set<ChildProcess>()
+  readonly framework: Framework
 
-  private constructor(
-    readonly framework: Framework,
-    settings: Partial<Settings>,
-  ) {
+  private constructor(framework: Framework, settings: Partial<Settings>) {
+    this.framework = framework
     this.settings = {delaySeconds: 2, retrySeconds: 1, isRepaired: false, config: framework.config, ...settings}
   }
 

@@ -3,12 +3,12 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {setTimeout, setTimeout as sleep} from 'node:timers/promises'
 import {describe, expect, it, type TestContext} from 'vitest'
-import {countingDelayMs} from '../../src/operations/state/publishers.js'
+import {countingDelayMs} from '../../src/operations/state/publishers.ts'
 
-import {sendRequest} from '../helpers/live/requests.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
-import {Application, deadLetterQueue, eventually} from './application.js'
-import {celeryClassic, celeryQuorum, type Framework, rascal, symfony} from './frameworks.js'
+import {sendRequest} from '../helpers/live/requests.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
+import {Application, deadLetterQueue, eventually} from './application.ts'
+import {celeryClassic, celeryQuorum, type Framework, rascal, symfony} from './frameworks.ts'
 
 /** Celery uses global QoS unless it is configured for quorum queues. */
 const rejectsGlobalQos = !isVersionAtLeast('4.3')

@@ -2,10 +2,10 @@ import {setTimeout as sleep} from 'node:timers/promises'
 
 import {describe, expect, it} from 'vitest'
 
-import {runDoctor} from '../helpers/live/doctor.js'
-import {sendRequest} from '../helpers/live/requests.js'
-import {Application, eventually} from './application.js'
-import {celeryQuorum, frameworks} from './frameworks.js'
+import {runDoctor} from '../helpers/live/doctor.ts'
+import {sendRequest} from '../helpers/live/requests.ts'
+import {Application, eventually} from './application.ts'
+import {celeryQuorum, frameworks} from './frameworks.ts'
 
 async function expectNoErrors({broker, vhost}: Application) {
   const {exitCode, findings} = await runDoctor(broker, vhost)

@@ -1,9 +1,9 @@
 import {join} from 'node:path'
 import {fileURLToPath} from 'node:url'
 
-import {installCondaPackages} from '../helpers/broker/conda.js'
-import type {Argv} from '../helpers/broker/plan.js'
-import {requireProgram} from '../helpers/programs.js'
+import {installCondaPackages} from '../helpers/broker/conda.ts'
+import type {Argv} from '../helpers/broker/plan.ts'
+import {requireProgram} from '../helpers/programs.ts'
 
 /**
  * A program in programs/. It takes two arguments: a role, and `Settings` as JSON with the AMQP `url`.

@@ -4,8 +4,8 @@ import {join} from 'node:path'
 
 import {afterAll, describe, expect, it, type TestContext} from 'vitest'
 
-import {Application, deadLetterQueue} from './application.js'
-import {celeryClassic, celeryQuorum, type Framework, frameworks} from './frameworks.js'
+import {Application, deadLetterQueue} from './application.ts'
+import {celeryClassic, celeryQuorum, type Framework, frameworks} from './frameworks.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'backups-'))
 afterAll(() => rmSync(directory, {recursive: true}))

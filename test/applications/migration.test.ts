@@ -4,12 +4,12 @@ import {join} from 'node:path'
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import type {Broker, StartedBroker} from '../helpers/broker/index.js'
-import {startNode} from '../helpers/live/dedicated_brokers.js'
-import {sendRequest} from '../helpers/live/requests.js'
-import {broker as blue} from '../helpers/live/shared_broker.js'
-import {Application, eventually} from './application.js'
-import {celeryClassic, frameworks, rascal} from './frameworks.js'
+import type {Broker, StartedBroker} from '../helpers/broker/index.ts'
+import {startNode} from '../helpers/live/dedicated_brokers.ts'
+import {sendRequest} from '../helpers/live/requests.ts'
+import {broker as blue} from '../helpers/live/shared_broker.ts'
+import {Application, eventually} from './application.ts'
+import {celeryClassic, frameworks, rascal} from './frameworks.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'migrate-'))
 const configPath = join(directory, 'config.toml')

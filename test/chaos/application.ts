@@ -1,12 +1,12 @@
 import {setTimeout as sleep} from 'node:timers/promises'
-import {temporaryObjectName} from '../../src/operations/temporary.js'
-import type {Broker} from '../helpers/broker/index.js'
-import {drainQueue} from '../helpers/live/queue_messages.js'
-import {sendRequest} from '../helpers/live/requests.js'
-import {Workload, type WorkloadOptions} from '../helpers/live/workload.js'
-import {countLost, type History, type Tally, tally} from './check.js'
-import type {QueuePlan, RoundPlan} from './plan.js'
-import {createTopology, type Definitions, password} from './topology.js'
+import {temporaryObjectName} from '../../src/operations/temporary.ts'
+import type {Broker} from '../helpers/broker/index.ts'
+import {drainQueue} from '../helpers/live/queue_messages.ts'
+import {sendRequest} from '../helpers/live/requests.ts'
+import {Workload, type WorkloadOptions} from '../helpers/live/workload.ts'
+import {countLost, type History, type Tally, tally} from './check.ts'
+import type {QueuePlan, RoundPlan} from './plan.ts'
+import {createTopology, type Definitions, password} from './topology.ts'
 
 /** How long to wait for the next delivery while messages are missing. */
 const idleTimeoutMs = 30_000
@@ -22,19 +22,21 @@ export class Application {
   readonly #consumedQueues = new Set<string>()
   readonly #backlogs = new Map<string, string[]>()
   #nodes: readonly Broker[] = []
+  readonly vhost: string
+  readonly #plan: RoundPlan
 
-  constructor(
-    readonly vhost: string,
-    private readonly plan: RoundPlan,
-  ) {}
+  constructor(vhost: string, plan: RoundPlan) {
+    this.vhost = vhost
+    this.#plan = plan
+  }
 
   /** Creates the topology on a cluster, and publishes the backlogs. */
   async deploy(nodes: readonly Broker[], definitions: Definitions): Promise<void> {
     this.#nodes = nodes
     const findNode = (name: string) =>
-      nodes[(this.plan.queues.find((queue) => queue.name === name)?.node ?? 0) % nodes.length] as Broker
+      nodes[(this.#plan.queues.find((queue) => queue.name === name)?.node ?? 0) % nodes.length] as Broker
     await createTopology(nodes[0] as Broker, this.vhost, definitions, findNode)
-    for (const queue of this.plan.queues) {
+    for (const queue of this.#plan.queues) {
       const workload = this.#addPublisher(queue, nodes)
       if (queue.backlog > 0) await workload.fill(queue.backlog)
       this.#backlogs.set(queue.name, [...workload.confirmed])
@@ -43,7 +45,7 @@ export class Application {
 
   /** Starts a publisher for each queue on the nodes of a cluster. */
   async startPublishers(nodes = this.#nodes): Promise<void> {
-    await Promise.all(this.plan.queues.map((queue) => this.#addPublisher(queue, nodes).startPublisher()))
+    await Promise.all(this.#plan.queues.map((queue) => this.#addPublisher(queue, nodes).startPublisher()))
   }
 
   /** Starts a publisher that connects for each message, and sends it to a queue through the default exchange. */
@@ -56,7 +58,7 @@ export class Application {
   }
 
   /** Starts a consumer for each of the queues that has none. By default, these are the planned consumers. */
-  startConsumers(queues = this.plan.queues.filter(({hasConsumer}) => hasConsumer).map(({name}) => name)): void {
+  startConsumers(queues = this.#plan.queues.filter(({hasConsumer}) => hasConsumer).map(({name}) => name)): void {
     for (const queue of queues.filter((name) => !this.#consumedQueues.has(name))) {
       const workload = this.#createWorkload(queue, this.#nodes, this.#consumers.length + 1)
       workload.startConsumer()
@@ -115,7 +117,7 @@ export class Application {
   /** Stops the publishers, consumes all queues, and counts the messages. */
   async finish(): Promise<Tally> {
     await Promise.all(this.#publishers.map(({workload}) => workload.stop()))
-    this.startConsumers(this.plan.queues.map(({name}) => name))
+    this.startConsumers(this.#plan.queues.map(({name}) => name))
     await this.awaitDeliveries(
       () => countLost(tally(this.history, this.moves)) === 0,
       () => this.#consumers.reduce((sum, {workload}) => sum + workload.deliveryCount, 0),
@@ -130,7 +132,7 @@ export class Application {
     const broker = this.#nodes[0] as Broker
     const existing: {name: string}[] = await sendRequest(broker, 'GET', `/queues/${this.vhost}?disable_stats=true`)
     const remaining = new Map<string, string[]>()
-    for (const {name} of this.plan.queues) {
+    for (const {name} of this.#plan.queues) {
       const locations = existing.filter((each) =>
         [name, temporaryObjectName({kind: 'queue', name})].includes(each.name),
       )
@@ -175,7 +177,7 @@ export class Application {
       vhost: this.vhost,
       user: {username: this.vhost, password},
       queue,
-      intervalMs: 1000 / this.plan.publishRate,
+      intervalMs: 1000 / this.#plan.publishRate,
       ...options,
     })
   }

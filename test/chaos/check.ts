@@ -1,4 +1,4 @@
-import type {Definitions} from './topology.js'
+import type {Definitions} from './topology.ts'
 
 /** What the clients of one virtual host saw. */
 export interface History {

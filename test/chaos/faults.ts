@@ -1,11 +1,11 @@
 import type {ChildProcess} from 'node:child_process'
 import {setTimeout as sleep} from 'node:timers/promises'
-import type {Broker} from '../helpers/broker/index.js'
-import {findRunningPid} from '../helpers/live/node_control.js'
-import {runCtl} from '../helpers/live/nodes.js'
-import {isolate} from './network.js'
-import type {FaultName, FaultPlan} from './plan.js'
-import type {Testbed} from './testbed.js'
+import type {Broker} from '../helpers/broker/index.ts'
+import {findRunningPid} from '../helpers/live/node_control.ts'
+import {runCtl} from '../helpers/live/nodes.ts'
+import {isolate} from './network.ts'
+import type {FaultName, FaultPlan} from './plan.ts'
+import type {Testbed} from './testbed.ts'
 
 export interface Target {
   testbed: Testbed

@@ -1,14 +1,14 @@
 import {mkdirSync, mkdtempSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import {countLost, describeLoss, findLosses} from './check.js'
-import {setUpNamespace} from './network.js'
-import {operations} from './operations/index.js'
-import {formatRepeatCommand, parseOptions} from './options.js'
-import {listFaults, planRound} from './plan.js'
-import {formatResult, formatSummary, type MessageCounts, type RoundResult} from './report.js'
-import {Round} from './round.js'
-import {Testbed} from './testbed.js'
+import {countLost, describeLoss, findLosses} from './check.ts'
+import {setUpNamespace} from './network.ts'
+import {operations} from './operations/index.ts'
+import {formatRepeatCommand, parseOptions} from './options.ts'
+import {listFaults, planRound} from './plan.ts'
+import {formatResult, formatSummary, type MessageCounts, type RoundResult} from './report.ts'
+import {Round} from './round.ts'
+import {Testbed} from './testbed.ts'
 
 async function play(round: Round): Promise<RoundResult> {
   const {plan, testbed} = round

@@ -1,6 +1,6 @@
 import {execFileSync} from 'node:child_process'
 import {networkInterfaces} from 'node:os'
-import {nodeSourceAddress} from '../helpers/broker/native.js'
+import {nodeSourceAddress} from '../helpers/broker/native.ts'
 
 const ip = (command: string) => execFileSync('ip', command.split(' '))
 

@@ -1,21 +1,24 @@
 import {connect} from 'node:net'
-import type {Broker} from '../helpers/broker/index.js'
-import {type RequestListener, TcpProxy} from '../helpers/tcp_proxy.js'
+import type {Broker} from '../helpers/broker/index.ts'
+import {type RequestListener, TcpProxy} from '../helpers/tcp_proxy.ts'
 
 /** A proxy in front of each node, through which the suite sees the requests of rmqctl. */
 export class NodeProxies {
   readonly #proxies = new Map<Broker, TcpProxy>()
   readonly #timer = setInterval(() => this.#reopen(), 250)
   #onRequest: RequestListener | undefined
+  readonly #log: (line: string) => void
 
-  constructor(private readonly log: (line: string) => void) {}
+  constructor(log: (line: string) => void) {
+    this.#log = log
+  }
 
   /** Returns the URL of the proxy for a node, which it starts if necessary. */
   async urlOf(node: Broker): Promise<string> {
     const proxy = this.#proxies.get(node) ?? new TcpProxy(node.managementPort)
     if (this.#proxies.has(node)) return proxy.url
     proxy.onRequest = (request, dropResponse) => {
-      this.log(`${node.node} ${request}`)
+      this.#log(`${node.node} ${request}`)
       return this.#onRequest?.(request, dropResponse)
     }
     await proxy.open()

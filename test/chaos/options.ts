@@ -1,7 +1,7 @@
 import {randomInt} from 'node:crypto'
 import {parseArgs} from 'node:util'
-import {type BrokerVersion, defaultVersion} from '../helpers/broker/versions.js'
-import {type Decks, defaultScale, faultNames, operationNames, type Scale} from './plan.js'
+import {type BrokerVersion, defaultVersion} from '../helpers/broker/versions.ts'
+import {type Decks, defaultScale, faultNames, operationNames, type Scale} from './plan.ts'
 
 export interface Options extends Decks, Scale {
   version: BrokerVersion

@@ -1,4 +1,4 @@
-import {Random} from './random.js'
+import {Random} from './random.ts'
 
 export const operationNames = [
   'convert_queues',

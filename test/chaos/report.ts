@@ -1,5 +1,5 @@
-import {defaultScale, type FaultName, faultNames, type OperationName, operationNames} from './plan.js'
-import type {FaultReport} from './round.js'
+import {defaultScale, type FaultName, faultNames, type OperationName, operationNames} from './plan.ts'
+import type {FaultReport} from './round.ts'
 
 /** Numbers of messages. Except for the losses, they describe only the tested virtual host. */
 export interface MessageCounts {

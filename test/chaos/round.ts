@@ -3,19 +3,19 @@ import {once} from 'node:events'
 import {appendFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
-import type {Broker} from '../helpers/broker/index.js'
-import {restartShovelPlugins} from '../helpers/live/nodes.js'
-import {sendRequest} from '../helpers/live/requests.js'
-import {program} from '../helpers/paths.js'
-import {Application} from './application.js'
-import {diffDefinitions, type Outcome, readClaim} from './check.js'
-import {awaitDuration, faults, isolatesNode, outlastsNetTick, type Target} from './faults.js'
-import {NodeProxies} from './node_proxies.js'
-import {type FaultName, type FaultPlan, listFaults, type RoundPlan} from './plan.js'
-import type {Testbed} from './testbed.js'
-import {type Definitions, defineTopology, fetchDefinitions, findLeftovers, listTemporaryUsers} from './topology.js'
-import {soonAfter} from './trigger.js'
-import {pollProblems} from './wait.js'
+import type {Broker} from '../helpers/broker/index.ts'
+import {restartShovelPlugins} from '../helpers/live/nodes.ts'
+import {sendRequest} from '../helpers/live/requests.ts'
+import {program} from '../helpers/paths.ts'
+import {Application} from './application.ts'
+import {diffDefinitions, type Outcome, readClaim} from './check.ts'
+import {awaitDuration, faults, isolatesNode, outlastsNetTick, type Target} from './faults.ts'
+import {NodeProxies} from './node_proxies.ts'
+import {type FaultName, type FaultPlan, listFaults, type RoundPlan} from './plan.ts'
+import type {Testbed} from './testbed.ts'
+import {type Definitions, defineTopology, fetchDefinitions, findLeftovers, listTemporaryUsers} from './topology.ts'
+import {soonAfter} from './trigger.ts'
+import {pollProblems} from './wait.ts'
 
 /** Returns the ways in which the broker differs from what is expected. */
 type Check = () => Promise<string[]>
@@ -71,13 +71,15 @@ export class Round {
   readonly proxies = new NodeProxies((line) => this.log(line))
   readonly #children = new Set<ChildProcess>()
   readonly #startedAt = Date.now()
+  readonly plan: RoundPlan
+  readonly testbed: Testbed
+  readonly directory: string
 
   /** @param directory for the transcript and for the files that rmqctl reads */
-  constructor(
-    readonly plan: RoundPlan,
-    readonly testbed: Testbed,
-    readonly directory: string,
-  ) {
+  constructor(plan: RoundPlan, testbed: Testbed, directory: string) {
+    this.plan = plan
+    this.testbed = testbed
+    this.directory = directory
     this.tested = new Application(`tested-${plan.round}`, plan)
     this.control = new Application(`control-${plan.round}`, plan)
   }

@@ -2,12 +2,12 @@ import {once} from 'node:events'
 import {cpSync} from 'node:fs'
 import {connect} from 'node:net'
 import {join} from 'node:path'
-import {type Broker, type Cluster, type StartedBroker, startBroker, startCluster} from '../helpers/broker/index.js'
-import type {BrokerVersion} from '../helpers/broker/versions.js'
-import {NodeControl} from '../helpers/live/node_control.js'
-import {runCtl} from '../helpers/live/nodes.js'
-import {sendRequest} from '../helpers/live/requests.js'
-import {waitFor} from './wait.js'
+import {type Broker, type Cluster, type StartedBroker, startBroker, startCluster} from '../helpers/broker/index.ts'
+import type {BrokerVersion} from '../helpers/broker/versions.ts'
+import {NodeControl} from '../helpers/live/node_control.ts'
+import {runCtl} from '../helpers/live/nodes.ts'
+import {sendRequest} from '../helpers/live/requests.ts'
+import {waitFor} from './wait.ts'
 
 interface NodeStatus {
   name: string
@@ -19,12 +19,15 @@ interface NodeStatus {
 /** The brokers that the rounds share: a cluster with default settings, and a single node to migrate from or to. */
 export class Testbed {
   #peer: StartedBroker | undefined
+  readonly version: BrokerVersion
+  readonly #cluster: Cluster
+  readonly control: NodeControl
 
-  private constructor(
-    readonly version: BrokerVersion,
-    private readonly cluster: Cluster,
-    readonly control: NodeControl,
-  ) {}
+  private constructor(version: BrokerVersion, cluster: Cluster, control: NodeControl) {
+    this.version = version
+    this.#cluster = cluster
+    this.control = control
+  }
 
   static async start(version: BrokerVersion, size: number): Promise<Testbed> {
     const cluster = await startCluster({version, size, hasDefaultIntervals: true})
@@ -32,7 +35,7 @@ export class Testbed {
   }
 
   get nodes() {
-    return this.cluster.nodes
+    return this.#cluster.nodes
   }
 
   node = (index: number) => this.nodes[index] as Broker
@@ -76,7 +79,7 @@ export class Testbed {
   }
 
   async stop(): Promise<void> {
-    await Promise.all([this.cluster.stop(), this.#peer?.stop(), this.control.close()])
+    await Promise.all([this.#cluster.stop(), this.#peer?.stop(), this.control.close()])
   }
 }
 

@@ -1,9 +1,9 @@
-import {isTemporary, isTemporaryUser} from '../../src/client/api/permissions/marker.js'
-import {type ExchangeTopology, findLastingExchanges} from '../../src/model/lasting_exchanges.js'
-import type {Broker} from '../helpers/broker/index.js'
-import {meetsMinVersion} from '../helpers/broker/versions.js'
-import {sendRequest} from '../helpers/live/requests.js'
-import type {QueuePlan, RoundPlan} from './plan.js'
+import {isTemporary, isTemporaryUser} from '../../src/client/api/permissions/marker.ts'
+import {type ExchangeTopology, findLastingExchanges} from '../../src/model/lasting_exchanges.ts'
+import type {Broker} from '../helpers/broker/index.ts'
+import {meetsMinVersion} from '../helpers/broker/versions.ts'
+import {sendRequest} from '../helpers/live/requests.ts'
+import type {QueuePlan, RoundPlan} from './plan.ts'
 
 type Arguments = Record<string, unknown>
 

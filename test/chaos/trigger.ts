@@ -1,4 +1,4 @@
-import type {FaultPlan} from './plan.js'
+import type {FaultPlan} from './plan.ts'
 
 /** The number of lease renewals depends on timing, so they do not count. */
 const isWrite = (request: string) => !/^GET |^PUT \/api\/queues\/.*\/rmqctl-replacing-/.test(request)

@@ -4,7 +4,7 @@ import {join} from 'node:path'
 import {spawnSync} from 'cross-spawn'
 import {expect, it} from 'vitest'
 
-import {root} from '../helpers/paths.js'
+import {root} from '../helpers/paths.ts'
 
 const argsByCommand = {
   biome: ['check', '--error-on-warnings', '.'],

@@ -2,12 +2,12 @@ import {setTimeout as sleep} from 'node:timers/promises'
 
 import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import type {Broker} from '../helpers/broker/index.js'
-import {stopAndRestartVhost} from '../helpers/live/access_fixture.js'
-import {drainQueue} from '../helpers/live/queue_messages.js'
-import {getSharedCluster} from '../helpers/live/shared_cluster.js'
-import {asRmqctl, runRabbitmqctl, runRmqctl, runRmqctlInNewProcess} from '../helpers/live/tools.js'
+import {callApi} from '../helpers/broker/api.ts'
+import type {Broker} from '../helpers/broker/index.ts'
+import {stopAndRestartVhost} from '../helpers/live/access_fixture.ts'
+import {drainQueue} from '../helpers/live/queue_messages.ts'
+import {getSharedCluster} from '../helpers/live/shared_cluster.ts'
+import {asRmqctl, runRabbitmqctl, runRmqctl, runRmqctlInNewProcess} from '../helpers/live/tools.ts'
 
 const vhost = 'acl v/"1"'
 const v = encodeURIComponent(vhost)

@@ -1,13 +1,13 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import type {Broker, CommandOutcome} from '../helpers/broker/index.js'
-import {waitForBroker} from '../helpers/live/clients.js'
-import {compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {getSharedCluster} from '../helpers/live/shared_cluster.js'
-import {createToolLink, normalizeKeyOrder, normalizeStderr, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import {callApi} from '../helpers/broker/api.ts'
+import type {Broker, CommandOutcome} from '../helpers/broker/index.ts'
+import {waitForBroker} from '../helpers/live/clients.ts'
+import {compareOutcomes, type ParityCase} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {getSharedCluster} from '../helpers/live/shared_cluster.ts'
+import {createToolLink, normalizeKeyOrder, normalizeStderr, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const isOld = !isVersionAtLeast('4.0')
 const upgrade = 'rabbitmq-upgrade'

@@ -3,12 +3,12 @@ import {join} from 'node:path'
 import amqp, {type ChannelModel} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
-import {waitForBroker} from '../helpers/live/clients.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
-import {UpgradeFixture} from './upgrade/upgrade_fixture.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.ts'
+import {waitForBroker} from '../helpers/live/clients.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
+import {UpgradeFixture} from './upgrade/upgrade_fixture.ts'
 
 const version = inject('version')
 const hasMirroring = !isVersionAtLeast('4.0')

@@ -1,10 +1,10 @@
 import {describe, expect, inject, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {startCluster} from '../helpers/broker/index.js'
-import {findListeners, findProcesses, isLoopback} from '../helpers/broker/processes.js'
-import {matchesVersion} from '../helpers/broker/versions.js'
-import {waitForCleanup} from '../helpers/live/cleanup.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {startCluster} from '../helpers/broker/index.ts'
+import {findListeners, findProcesses, isLoopback} from '../helpers/broker/processes.ts'
+import {matchesVersion} from '../helpers/broker/versions.ts'
+import {waitForCleanup} from '../helpers/live/cleanup.ts'
 
 const version = inject('version')
 

@@ -5,11 +5,11 @@ import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import type {Broker, CommandOutcome} from '../helpers/broker/index.js'
-import {createSimulatedHosts, type SimulatedHosts} from '../helpers/broker/simulated_hosts.js'
-import {toOutputPattern} from '../helpers/live/guide_runner.js'
-import {readGuideLines} from './guide.js'
-import {ClusterModel, type ClusterView} from './model.js'
+import type {Broker, CommandOutcome} from '../helpers/broker/index.ts'
+import {createSimulatedHosts, type SimulatedHosts} from '../helpers/broker/simulated_hosts.ts'
+import {toOutputPattern} from '../helpers/live/guide_runner.ts'
+import {readGuideLines} from './guide.ts'
+import {ClusterModel, type ClusterView} from './model.ts'
 
 const version = inject('version')
 const limitMs = 120_000

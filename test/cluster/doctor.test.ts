@@ -1,11 +1,11 @@
 import {afterAll, expect, it} from 'vitest'
 
-import {shellJoin} from '../../src/lib/shell_quote.js'
-import type {Broker} from '../helpers/broker/index.js'
-import {startNodes} from '../helpers/live/dedicated_brokers.js'
-import {applySuggestion, runDoctor, runSuggestion, waitForFinding} from '../helpers/live/doctor.js'
-import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
-import {sendRequest} from '../helpers/live/requests.js'
+import {shellJoin} from '../../src/lib/shell_quote.ts'
+import type {Broker} from '../helpers/broker/index.ts'
+import {startNodes} from '../helpers/live/dedicated_brokers.ts'
+import {applySuggestion, runDoctor, runSuggestion, waitForFinding} from '../helpers/live/doctor.ts'
+import {drainQueue, fillQueue} from '../helpers/live/queue_messages.ts'
+import {sendRequest} from '../helpers/live/requests.ts'
 
 const cluster = await startNodes(3)
 afterAll(() => cluster.stop())

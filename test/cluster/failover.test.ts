@@ -4,17 +4,17 @@ import {join} from 'node:path'
 
 import {afterAll, afterEach, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import * as users from '../../src/client/api/users/index.js'
-import * as vhosts from '../../src/client/api/vhosts/index.js'
-import {HttpClient} from '../../src/client/http/client.js'
-import {path} from '../../src/client/http/path.js'
-import {ToolError} from '../../src/lib/errors.js'
-import {callApi} from '../helpers/broker/api.js'
-import {type Broker, type Cluster, type CommandOutcome, startCluster} from '../helpers/broker/index.js'
-import {sendRequest} from '../helpers/live/requests.js'
-import {runRmqctl, runRmqctlInNewProcess} from '../helpers/live/tools.js'
-import {createSettings} from '../helpers/settings.js'
-import {TcpProxy} from '../helpers/tcp_proxy.js'
+import * as users from '../../src/client/api/users/index.ts'
+import * as vhosts from '../../src/client/api/vhosts/index.ts'
+import {HttpClient} from '../../src/client/http/client.ts'
+import {path} from '../../src/client/http/path.ts'
+import {ToolError} from '../../src/lib/errors.ts'
+import {callApi} from '../helpers/broker/api.ts'
+import {type Broker, type Cluster, type CommandOutcome, startCluster} from '../helpers/broker/index.ts'
+import {sendRequest} from '../helpers/live/requests.ts'
+import {runRmqctl, runRmqctlInNewProcess} from '../helpers/live/tools.ts'
+import {createSettings} from '../helpers/settings.ts'
+import {TcpProxy} from '../helpers/tcp_proxy.ts'
 import {
   createReadArgs,
   createWrite,
@@ -25,7 +25,7 @@ import {
   isWriteRequest,
   listWorkloadUsers,
   unknownOutcomePattern,
-} from './failover_workload.js'
+} from './failover_workload.ts'
 
 const iterationCount = 500
 const isRead = (request: string) => !isWriteRequest(request)

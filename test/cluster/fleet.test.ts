@@ -3,10 +3,10 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {type Broker, type StartedBroker, startBroker} from '../helpers/broker/index.js'
-import {InterceptingProxy, passThrough} from '../helpers/intercepting_proxy.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {type Broker, type StartedBroker, startBroker} from '../helpers/broker/index.ts'
+import {InterceptingProxy, passThrough} from '../helpers/intercepting_proxy.ts'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
 
 const versions = ['3.10.8', '4.0.5', '4.3']
 const directory = mkdtempSync(join(tmpdir(), 'fleet-'))

@@ -1,4 +1,4 @@
-import {pages, parseCodeBlocks} from '../helpers/pages.js'
+import {pages, parseCodeBlocks} from '../helpers/pages.ts'
 
 /** A command line of the guide, with the exit code from its comment. */
 export interface GuideLine {

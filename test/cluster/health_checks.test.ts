@@ -1,13 +1,13 @@
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import type {Broker} from '../helpers/broker/index.js'
-import {waitForBroker} from '../helpers/live/clients.js'
-import {compareOn, type ParityCase, sortJsonKeys} from '../helpers/live/compare.js'
-import {getSharedCluster} from '../helpers/live/shared_cluster.js'
-import {asRmqctl, createToolLink, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import {callApi} from '../helpers/broker/api.ts'
+import type {Broker} from '../helpers/broker/index.ts'
+import {waitForBroker} from '../helpers/live/clients.ts'
+import {compareOn, type ParityCase, sortJsonKeys} from '../helpers/live/compare.ts'
+import {getSharedCluster} from '../helpers/live/shared_cluster.ts'
+import {asRmqctl, createToolLink, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const isOld = !isVersionAtLeast('4.0')
 const tool = 'rabbitmq-diagnostics'

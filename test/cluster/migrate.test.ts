@@ -3,12 +3,12 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {expect, it, onTestFinished} from 'vitest'
 
-import type {Broker} from '../helpers/broker/index.js'
-import {startNodes} from '../helpers/live/dedicated_brokers.js'
-import {drainQueue} from '../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {Workload} from '../helpers/live/workload.js'
+import type {Broker} from '../helpers/broker/index.ts'
+import {startNodes} from '../helpers/live/dedicated_brokers.ts'
+import {drainQueue} from '../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {Workload} from '../helpers/live/workload.ts'
 
 async function startPair(): Promise<[Broker, Broker]> {
   const cluster = await startNodes(2)

@@ -1,10 +1,10 @@
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
-import {waitForBroker} from '../helpers/live/clients.js'
-import {drainQueue} from '../helpers/live/queue_messages.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.ts'
+import {waitForBroker} from '../helpers/live/clients.ts'
+import {drainQueue} from '../helpers/live/queue_messages.ts'
 import {
   asRmqctl,
   normalizeStderr,
@@ -13,8 +13,8 @@ import {
   runRmqctl,
   runRmqctlInNewProcess,
   toSortedRows,
-} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const version = inject('version')
 const vhost = '/'

@@ -1,12 +1,12 @@
 import {describe, expect, it, onTestFinished} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {runUntil} from '../helpers/live/interruptions.js'
-import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {getSharedCluster} from '../helpers/live/shared_cluster.js'
-import {waitForMessages} from '../helpers/live/statistics.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {runUntil} from '../helpers/live/interruptions.ts'
+import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {getSharedCluster} from '../helpers/live/shared_cluster.ts'
+import {waitForMessages} from '../helpers/live/statistics.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
 
 const {nodes} = await getSharedCluster()
 const [first, second, third] = nodes

@@ -1,13 +1,13 @@
 import {afterAll, beforeAll, describe, expect, inject, it, onTestFinished} from 'vitest'
 
-import type {Broker, Cluster} from '../helpers/broker/index.js'
-import {writeDefinitionsFile} from '../helpers/definitions_file.js'
-import {InterceptingProxy} from '../helpers/intercepting_proxy.js'
-import {startNode, startNodes} from '../helpers/live/dedicated_brokers.js'
-import {clusterPollOptions, runCtl} from '../helpers/live/nodes.js'
-import {drainQueue, fillQueueByExchange} from '../helpers/live/queue_messages.js'
-import {sendRequest} from '../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import type {Broker, Cluster} from '../helpers/broker/index.ts'
+import {writeDefinitionsFile} from '../helpers/definitions_file.ts'
+import {InterceptingProxy} from '../helpers/intercepting_proxy.ts'
+import {startNode, startNodes} from '../helpers/live/dedicated_brokers.ts'
+import {clusterPollOptions, runCtl} from '../helpers/live/nodes.ts'
+import {drainQueue, fillQueueByExchange} from '../helpers/live/queue_messages.ts'
+import {sendRequest} from '../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
 
 /** The other versions of this file use Mnesia. */
 const usesKhepri = inject('version') === '4.2.5'

@@ -1,13 +1,13 @@
 import {describe, expect, it, onTestFinished} from 'vitest'
 
-import {countBy} from '../../src/lib/collections.js'
-import {callApi} from '../helpers/broker/api.js'
-import type {Broker} from '../helpers/broker/index.js'
-import {writeDefinitionsFile} from '../helpers/definitions_file.js'
-import {drainQueue, fillQueueByExchange} from '../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {getSharedCluster} from '../helpers/live/shared_cluster.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {countBy} from '../../src/lib/collections.ts'
+import {callApi} from '../helpers/broker/api.ts'
+import type {Broker} from '../helpers/broker/index.ts'
+import {writeDefinitionsFile} from '../helpers/definitions_file.ts'
+import {drainQueue, fillQueueByExchange} from '../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {getSharedCluster} from '../helpers/live/shared_cluster.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
 
 const {nodes} = await getSharedCluster()
 const [first, second, third] = nodes as [Broker, Broker, Broker]

@@ -1,6 +1,6 @@
 import {expect, it, onTestFinished} from 'vitest'
-import {startNodes} from '../helpers/live/dedicated_brokers.js'
-import {sendRequest} from '../helpers/live/requests.js'
+import {startNodes} from '../helpers/live/dedicated_brokers.ts'
+import {sendRequest} from '../helpers/live/requests.ts'
 
 it('the winner among policies of equal priority stays, whichever node updates them', async () => {
   const cluster = await startNodes(3)

@@ -1,7 +1,7 @@
 import {afterAll, beforeAll, describe, expect, inject, it, vi} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {type Broker, startBroker} from '../helpers/broker/index.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {type Broker, startBroker} from '../helpers/broker/index.ts'
 import {
   compareChanges,
   compareOutcomes,
@@ -9,12 +9,12 @@ import {
   type ParityCase,
   sortJsonKeys,
   stripUsage,
-} from '../helpers/live/compare.js'
-import {sendRequest} from '../helpers/live/requests.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {getSharedCluster} from '../helpers/live/shared_cluster.js'
-import {asRmqctl, createToolLink, evalErlang, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+} from '../helpers/live/compare.ts'
+import {sendRequest} from '../helpers/live/requests.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {getSharedCluster} from '../helpers/live/shared_cluster.ts'
+import {asRmqctl, createToolLink, evalErlang, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const version = inject('version')
 const isOld = version.startsWith('3.')

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management, mockOverview, notFound, specialChars} from '../helpers/management.js'
-import {run, runAs} from '../helpers/run.js'
+import {testBrokerCommand} from '../helpers/base_commands.ts'
+import {management, mockOverview, notFound, specialChars} from '../helpers/management.ts'
+import {run, runAs} from '../helpers/run.ts'
 
 const getUser = (username = 'alice') => management().get(`/api/users/${username}`)
 const put = (username = 'alice', body?: object) => management().put(`/api/users/${username}`, body as undefined)

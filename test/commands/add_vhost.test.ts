@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {testAction} from '../helpers/base_commands.js'
+import {testAction} from '../helpers/base_commands.ts'
 import {
   interceptGrantRemoval,
   management,
@@ -8,8 +8,8 @@ import {
   mockWhoami,
   notFound,
   specialChars,
-} from '../helpers/management.js'
-import {run, runAs} from '../helpers/run.js'
+} from '../helpers/management.ts'
+import {run, runAs} from '../helpers/run.ts'
 
 const getVhost = (vhost = 'orders') => management().get(`/api/vhosts/${vhost}`).query({disable_stats: 'true'})
 const post = (body?: object) => management().post('/api/definitions', body as undefined)

@@ -1,7 +1,7 @@
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
-import {writeDefinitionsFile} from '../helpers/definitions_file.js'
-import {run, runAs, withStreams} from '../helpers/run.js'
+import {writeDefinitionsFile} from '../helpers/definitions_file.ts'
+import {run, runAs, withStreams} from '../helpers/run.ts'
 
 /** Responds to every request. @returns the option that selects the host, and its requests with their bodies */
 function serve(status = 200, body = '{}', headers = {}, host = 'mq') {

@@ -1,12 +1,12 @@
 import {describe, expect, it, vi} from 'vitest'
-import {skipRetryDelays, useFakeClock} from '../helpers/clock.js'
-import {writeDefinitionsFile} from '../helpers/definitions_file.js'
-import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.js'
-import {management, notFound} from '../helpers/management.js'
-import {createClassicQueue, mockBroker} from '../helpers/provisioning.js'
-import {createPublishStatistics} from '../helpers/replacement.js'
-import {run} from '../helpers/run.js'
-import {createToken} from '../helpers/tokens.js'
+import {skipRetryDelays, useFakeClock} from '../helpers/clock.ts'
+import {writeDefinitionsFile} from '../helpers/definitions_file.ts'
+import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.ts'
+import {management, notFound} from '../helpers/management.ts'
+import {createClassicQueue, mockBroker} from '../helpers/provisioning.ts'
+import {createPublishStatistics} from '../helpers/replacement.ts'
+import {run} from '../helpers/run.ts'
+import {createToken} from '../helpers/tokens.ts'
 
 const file = () => writeDefinitionsFile('queues: [{name: a}, {name: b, type: quorum}]')
 const desired = {

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, mockOverview} from '../helpers/management.js'
-import {run, withStreams} from '../helpers/run.js'
+import {management, mockOverview} from '../helpers/management.ts'
+import {run, withStreams} from '../helpers/run.ts'
 
 const argv = ['authenticate_user', 'alice', 's3cret']
 const banner = 'Authenticating user "alice" ...\n'

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {run, runAs} from '../helpers/run.js'
+import {run, runAs} from '../helpers/run.ts'
 
 const printed = (stdout: string) => ({exitCode: 0, stdout, stderr: ''})
 

@@ -5,9 +5,9 @@ import {setTimeout} from 'node:timers/promises'
 
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {FakeBroker} from '../helpers/fake_broker.js'
-import {management, notFound} from '../helpers/management.js'
-import {run, runAs, withStreams} from '../helpers/run.js'
+import {FakeBroker} from '../helpers/fake_broker.ts'
+import {management, notFound} from '../helpers/management.ts'
+import {run, runAs, withStreams} from '../helpers/run.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'batch-'))
 afterAll(() => rmSync(directory, {recursive: true}))

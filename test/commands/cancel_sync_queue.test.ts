@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {testAction} from '../helpers/base_commands.js'
-import {management, mockOverview, notFound, specialChars} from '../helpers/management.js'
-import {mockMirrors} from '../helpers/mirroring.js'
-import {run} from '../helpers/run.js'
+import {testAction} from '../helpers/base_commands.ts'
+import {management, mockOverview, notFound, specialChars} from '../helpers/management.ts'
+import {mockMirrors} from '../helpers/mirroring.ts'
+import {run} from '../helpers/run.ts'
 
 const queuePath = (queue = 'invoices', vhost = 'orders') => `/api/queues/${vhost}/${queue}`
 const get = (path = queuePath()) => mockMirrors(path)

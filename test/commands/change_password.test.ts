@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testAction} from '../helpers/base_commands.js'
-import {management, mockOverview, notFound, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testAction} from '../helpers/base_commands.ts'
+import {management, mockOverview, notFound, specialChars} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const user = (username = 'alice') => management().get(`/api/users/${username}`)
 const banner = 'Changing password for user "alice" ...\n'

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testHealthCheck} from '../helpers/base_commands.js'
-import {management, mockOverview, notFound} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testHealthCheck} from '../helpers/base_commands.ts'
+import {management, mockOverview, notFound} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const get = () => management().get('/api/deprecated-features/used')
 

@@ -1,9 +1,9 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {useFakeClock} from '../helpers/clock.js'
-import {management, notFound, specialChars} from '../helpers/management.js'
-import {omittedQueues} from '../helpers/network.js'
-import {mockQueueSources} from '../helpers/queue_sources.js'
-import {run} from '../helpers/run.js'
+import {useFakeClock} from '../helpers/clock.ts'
+import {management, notFound, specialChars} from '../helpers/management.ts'
+import {omittedQueues} from '../helpers/network.ts'
+import {mockQueueSources} from '../helpers/queue_sources.ts'
+import {run} from '../helpers/run.ts'
 
 /** Mocks the requests for one queue. The broker's filter for a listing ignores case. */
 function queue(

@@ -2,10 +2,10 @@ import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
-import {useFakeClock} from '../helpers/clock.js'
+import {useFakeClock} from '../helpers/clock.ts'
 
-import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
-import {run} from '../helpers/run.js'
+import {accessRefused, FakeBroker} from '../helpers/fake_broker.ts'
+import {run} from '../helpers/run.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'upgrade-'))
 afterAll(() => rmSync(directory, {recursive: true}))

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testAction} from '../helpers/base_commands.js'
-import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testAction} from '../helpers/base_commands.ts'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const remove = (vhost = 'orders', username = 'alice') => management().delete(`/api/permissions/${vhost}/${username}`)
 const banner = 'Clearing permissions for user "alice" in vhost "orders" ...\n'

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testAction, testSelection} from '../helpers/base_commands.js'
-import {hiddenVhostError, management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testAction, testSelection} from '../helpers/base_commands.ts'
+import {hiddenVhostError, management, mockWhoami, notFound, specialChars} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const remove = (vhost = 'orders', name = 'limit') => management().delete(`/api/policies/${vhost}/${name}`)
 const list = (vhost = 'orders') => management().get(`/api/policies/${vhost}`)

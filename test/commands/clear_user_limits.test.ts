@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testAction} from '../helpers/base_commands.js'
-import {management, notFound, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testAction} from '../helpers/base_commands.ts'
+import {management, notFound, specialChars} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const remove = (limit = 'max-channels', username = 'alice') =>
   management().delete(`/api/user-limits/${username}/${limit}`)

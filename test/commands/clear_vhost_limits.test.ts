@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testAction} from '../helpers/base_commands.js'
-import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testAction} from '../helpers/base_commands.ts'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const remove = (vhost = 'orders') => management().delete(`/api/parameters/vhost-limits/${vhost}/limits`)
 const list = () => management().get('/api/vhost-limits/orders')

@@ -1,10 +1,10 @@
 import {describe, expect, it} from 'vitest'
-import {testBrokerCommand} from '../helpers/base_commands.js'
-import {useFakeClock} from '../helpers/clock.js'
-import {testCloseReason} from '../helpers/close_reason.js'
-import {FakeDirectory} from '../helpers/fake_directory.js'
-import {management, mockNoHiddenClients, mockOverview, mockWhoami, notFound, origin} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testBrokerCommand} from '../helpers/base_commands.ts'
+import {useFakeClock} from '../helpers/clock.ts'
+import {testCloseReason} from '../helpers/close_reason.ts'
+import {FakeDirectory} from '../helpers/fake_directory.ts'
+import {management, mockNoHiddenClients, mockOverview, mockWhoami, notFound, origin} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 function list() {
   management()

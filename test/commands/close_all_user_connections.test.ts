@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {testAction} from '../helpers/base_commands.js'
-import {testCloseReason} from '../helpers/close_reason.js'
-import {management, mockOverview, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testAction} from '../helpers/base_commands.ts'
+import {testCloseReason} from '../helpers/close_reason.ts'
+import {management, mockOverview, specialChars} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const remove = (segment = 'alice', header = 'why') =>
   management().delete(`/api/connections/username/${segment}`).matchHeader('x-reason', header)

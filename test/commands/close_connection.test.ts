@@ -1,10 +1,10 @@
 import {describe, expect, it} from 'vitest'
-import {testAction, testSelection} from '../helpers/base_commands.js'
-import {useFakeClock} from '../helpers/clock.js'
-import {testCloseReason} from '../helpers/close_reason.js'
-import {management, mockConnections, notFound, specialChars} from '../helpers/management.js'
-import {useSettledStatistics} from '../helpers/network.js'
-import {run} from '../helpers/run.js'
+import {testAction, testSelection} from '../helpers/base_commands.ts'
+import {useFakeClock} from '../helpers/clock.ts'
+import {testCloseReason} from '../helpers/close_reason.ts'
+import {management, mockConnections, notFound, specialChars} from '../helpers/management.ts'
+import {useSettledStatistics} from '../helpers/network.ts'
+import {run} from '../helpers/run.ts'
 
 const name = '10.0.0.5:50123 -> 10.0.0.1:5672'
 const remove = (segment = '10.0.0.5%3A50123%20-%3E%2010.0.0.1%3A5672', header = 'why') =>

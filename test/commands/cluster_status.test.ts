@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {testBrokerCommand} from '../helpers/base_commands.js'
-import {useFakeClock} from '../helpers/clock.js'
-import {management, mockAlarms, mockOverview, mockRefusedChannelLookup, origin} from '../helpers/management.js'
-import {run, withStreams} from '../helpers/run.js'
+import {testBrokerCommand} from '../helpers/base_commands.ts'
+import {useFakeClock} from '../helpers/clock.ts'
+import {management, mockAlarms, mockOverview, mockRefusedChannelLookup, origin} from '../helpers/management.ts'
+import {run, withStreams} from '../helpers/run.ts'
 
 const [one, two, three] = ['rabbit@one', 'rabbit@two', 'rabbit@three'] as const
 const notAdministrator = {error: 'not_authorised', reason: 'Not administrator user'}

@@ -4,8 +4,8 @@ import {join} from 'node:path'
 
 import {afterEach, beforeEach, describe, expect, it} from 'vitest'
 
-import {management} from '../helpers/management.js'
-import {run, runAs} from '../helpers/run.js'
+import {management} from '../helpers/management.ts'
+import {run, runAs} from '../helpers/run.ts'
 
 const printed = (stdout: string) => ({exitCode: 0, stdout, stderr: ''})
 

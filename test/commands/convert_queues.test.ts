@@ -1,11 +1,11 @@
 import {describe, expect, it} from 'vitest'
-import {clock} from '../../src/lib/clock.js'
-import {useFakeClock} from '../helpers/clock.js'
-import {createMessages, FakeBroker} from '../helpers/fake_broker.js'
-import {management} from '../helpers/management.js'
-import {createClassicQueue} from '../helpers/provisioning.js'
-import {quorum, temporary} from '../helpers/replacement.js'
-import {run} from '../helpers/run.js'
+import {clock} from '../../src/lib/clock.ts'
+import {useFakeClock} from '../helpers/clock.ts'
+import {createMessages, FakeBroker} from '../helpers/fake_broker.ts'
+import {management} from '../helpers/management.ts'
+import {createClassicQueue} from '../helpers/provisioning.ts'
+import {quorum, temporary} from '../helpers/replacement.ts'
+import {run} from '../helpers/run.ts'
 
 interface BrokerState {
   version?: string

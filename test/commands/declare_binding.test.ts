@@ -1,9 +1,9 @@
 import {setTimeout} from 'node:timers/promises'
 import {beforeEach, describe, expect, it} from 'vitest'
-import {useFakeClock} from '../helpers/clock.js'
-import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
-import {notFound} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {useFakeClock} from '../helpers/clock.ts'
+import {accessRefused, FakeBroker} from '../helpers/fake_broker.ts'
+import {notFound} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 let broker: FakeBroker
 beforeEach(() => {

@@ -1,6 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
-import {run} from '../helpers/run.js'
+import {accessRefused, FakeBroker} from '../helpers/fake_broker.ts'
+import {run} from '../helpers/run.ts'
 
 let broker: FakeBroker
 beforeEach(() => {

@@ -1,7 +1,7 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {writeDefinitionsFile} from '../helpers/definitions_file.js'
-import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
-import {runAs} from '../helpers/run.js'
+import {writeDefinitionsFile} from '../helpers/definitions_file.ts'
+import {accessRefused, FakeBroker} from '../helpers/fake_broker.ts'
+import {runAs} from '../helpers/run.ts'
 
 const uri = 'amqps://app:s3cret@eu.example/orders'
 

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {testEncryption} from '../helpers/encryption.js'
-import {run} from '../helpers/run.js'
+import {testEncryption} from '../helpers/encryption.ts'
+import {run} from '../helpers/run.ts'
 
 const banner = 'Decrypting a rabbitmq.conf string value...'
 /** `abc` with the passphrase `pw`, encrypted by RabbitMQ 4.3.6. */

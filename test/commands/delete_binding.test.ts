@@ -1,7 +1,7 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
-import {FakeDirectory} from '../helpers/fake_directory.js'
-import {run} from '../helpers/run.js'
+import {accessRefused, FakeBroker} from '../helpers/fake_broker.ts'
+import {FakeDirectory} from '../helpers/fake_directory.ts'
+import {run} from '../helpers/run.ts'
 
 let broker: FakeBroker
 beforeEach(() => {

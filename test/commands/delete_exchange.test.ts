@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {testSelection} from '../helpers/base_commands.js'
-import {FakeBroker} from '../helpers/fake_broker.js'
-import {management, mockWhoami, notFound} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testSelection} from '../helpers/base_commands.ts'
+import {FakeBroker} from '../helpers/fake_broker.ts'
+import {management, mockWhoami, notFound} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 describe('delete_exchange', () => {
   it('exits with 64 without arguments, before any request', async () => {

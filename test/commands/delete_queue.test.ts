@@ -1,6 +1,6 @@
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
-import {testBrokerCommand, testSelection} from '../helpers/base_commands.js'
+import {testBrokerCommand, testSelection} from '../helpers/base_commands.ts'
 import {
   hiddenVhostError,
   management,
@@ -10,9 +10,9 @@ import {
   mockWhoami,
   notFound,
   specialChars,
-} from '../helpers/management.js'
-import {omittedQueues, removeDefaultMocks} from '../helpers/network.js'
-import {run, runAs} from '../helpers/run.js'
+} from '../helpers/management.ts'
+import {omittedQueues, removeDefaultMocks} from '../helpers/network.ts'
+import {run, runAs} from '../helpers/run.ts'
 
 const find = (name = 'q', vhost = 'orders') =>
   management().get(`/api/queues/${vhost}/${name}`).query({

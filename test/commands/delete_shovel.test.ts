@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management, mockOverview, notFound, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testBrokerCommand} from '../helpers/base_commands.ts'
+import {management, mockOverview, notFound, specialChars} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const path = (name = 's', vhost = 'orders') => `/api/parameters/shovel/${vhost}/${name}`
 const get = (...args: string[]) => management().get(path(...args))

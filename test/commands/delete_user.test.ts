@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testAction, testSelection} from '../helpers/base_commands.js'
-import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testAction, testSelection} from '../helpers/base_commands.ts'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const remove = (username = 'alice') => management().delete(`/api/users/${username}`)
 const banner = 'Deleting user "alice" ...\n'

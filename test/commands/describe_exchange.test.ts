@@ -1,6 +1,6 @@
 import {afterEach, beforeEach, describe, expect, it} from 'vitest'
-import {FakeBroker} from '../helpers/fake_broker.js'
-import {run, runAs} from '../helpers/run.js'
+import {FakeBroker} from '../helpers/fake_broker.ts'
+import {run, runAs} from '../helpers/run.ts'
 
 const toExchange = {destination_type: 'exchange'}
 

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {FakeBroker} from '../helpers/fake_broker.js'
-import {management, notFound} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {FakeBroker} from '../helpers/fake_broker.ts'
+import {management, notFound} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const [vhost, name] = ['orders', 'invoices']
 const queue = {

@@ -1,12 +1,12 @@
 import {describe, expect, it} from 'vitest'
-import {useFakeClock} from '../helpers/clock.js'
-import {writeDefinitionsFile} from '../helpers/definitions_file.js'
-import {FakeBroker} from '../helpers/fake_broker.js'
-import {notFound} from '../helpers/management.js'
-import {mockClusters, runMigrate} from '../helpers/migration.js'
-import {omittedQueues} from '../helpers/network.js'
-import {createClassicQueue, mockBroker, mockQueueUsage} from '../helpers/provisioning.js'
-import {run, runAs, withStreams} from '../helpers/run.js'
+import {useFakeClock} from '../helpers/clock.ts'
+import {writeDefinitionsFile} from '../helpers/definitions_file.ts'
+import {FakeBroker} from '../helpers/fake_broker.ts'
+import {notFound} from '../helpers/management.ts'
+import {mockClusters, runMigrate} from '../helpers/migration.ts'
+import {omittedQueues} from '../helpers/network.ts'
+import {createClassicQueue, mockBroker, mockQueueUsage} from '../helpers/provisioning.ts'
+import {run, runAs, withStreams} from '../helpers/run.ts'
 
 describe('diff', () => {
   it('prints what apply would change, and only reads from the broker', async () => {

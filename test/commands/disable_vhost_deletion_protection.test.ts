@@ -1,6 +1,6 @@
 import {describe} from 'vitest'
 
-import {testDeletionProtection} from '../helpers/deletion_protection.js'
+import {testDeletionProtection} from '../helpers/deletion_protection.ts'
 
 describe('disable_vhost_deletion_protection', () => {
   testDeletionProtection(

@@ -3,10 +3,10 @@ import type {IncomingMessage, ServerResponse} from 'node:http'
 
 import {afterAll, afterEach, describe, expect, it} from 'vitest'
 
-import {CertificateAuthority, readPair} from '../helpers/certificates.js'
-import {startForwardProxy} from '../helpers/forward_proxy.js'
-import {runInSharedProcess} from '../helpers/persistent_process.js'
-import {findUnusedPort, Servers} from '../helpers/servers.js'
+import {CertificateAuthority, readPair} from '../helpers/certificates.ts'
+import {startForwardProxy} from '../helpers/forward_proxy.ts'
+import {runInSharedProcess} from '../helpers/persistent_process.ts'
+import {findUnusedPort, Servers} from '../helpers/servers.ts'
 
 const servers = new Servers()
 const ca = new CertificateAuthority()

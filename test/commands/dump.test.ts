@@ -1,10 +1,10 @@
 import {readFileSync} from 'node:fs'
 import {beforeEach, describe, expect, it} from 'vitest'
 import {parse} from 'yaml'
-import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
-import {FakeDirectory} from '../helpers/fake_directory.js'
-import {toFile} from '../helpers/plans.js'
-import {run, runAs} from '../helpers/run.js'
+import {accessRefused, FakeBroker} from '../helpers/fake_broker.ts'
+import {FakeDirectory} from '../helpers/fake_directory.ts'
+import {toFile} from '../helpers/plans.ts'
+import {run, runAs} from '../helpers/run.ts'
 
 const app = {name: 'app', password_hash: 'A'.repeat(48), hashing_algorithm: 'rabbit_password_hashing_sha256', tags: []}
 

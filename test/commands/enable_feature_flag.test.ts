@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {testAction} from '../helpers/base_commands.js'
-import {useFakeClock} from '../helpers/clock.js'
-import {management, mockDisabledStatistics, mockOverview} from '../helpers/management.js'
-import {run, runAs} from '../helpers/run.js'
+import {testAction} from '../helpers/base_commands.ts'
+import {useFakeClock} from '../helpers/clock.ts'
+import {management, mockDisabledStatistics, mockOverview} from '../helpers/management.ts'
+import {run, runAs} from '../helpers/run.ts'
 
 const get = () => management().get('/api/feature-flags')
 const put = (name: string) => management().put(`/api/feature-flags/${name}/enable`, {name})

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {testEncryption} from '../helpers/encryption.js'
-import {run} from '../helpers/run.js'
+import {testEncryption} from '../helpers/encryption.ts'
+import {run} from '../helpers/run.ts'
 
 const banner = 'Encrypting value to be used in advanced.config...'
 

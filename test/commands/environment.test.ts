@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management, mockOverview, notFound, origin} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testBrokerCommand} from '../helpers/base_commands.ts'
+import {management, mockOverview, notFound, origin} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const banner = 'Application environment of node rabbit@one ...'
 const get = () => management().get('/api/config/effective')

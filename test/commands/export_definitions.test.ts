@@ -3,9 +3,9 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management, mockOverview, notFound} from '../helpers/management.js'
-import {run, runAs} from '../helpers/run.js'
+import {testBrokerCommand} from '../helpers/base_commands.ts'
+import {management, mockOverview, notFound} from '../helpers/management.ts'
+import {run, runAs} from '../helpers/run.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'export-'))
 afterAll(() => rmSync(directory, {recursive: true}))

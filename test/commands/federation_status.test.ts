@@ -1,8 +1,8 @@
 import {describe, expect, it, onTestFinished, vi} from 'vitest'
 
-import {skipRetryDelays} from '../helpers/clock.js'
-import {management, mockOverview, mockWhoami, notFound, origin} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {skipRetryDelays} from '../helpers/clock.ts'
+import {management, mockOverview, mockWhoami, notFound, origin} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const get = (below = '') => management().get(`/api/federation-links${below}`)
 /** Mocks the list of links, and the user as an administrator. */

@@ -1,10 +1,10 @@
 import {existsSync, readFileSync} from 'node:fs'
 import {beforeEach, describe, expect, it} from 'vitest'
-import {useFakeClock} from '../helpers/clock.js'
-import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.js'
-import {omittedQueues} from '../helpers/network.js'
-import {run, runAs} from '../helpers/run.js'
-import {writeTemporaryFile} from '../helpers/stub_broker.js'
+import {useFakeClock} from '../helpers/clock.ts'
+import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.ts'
+import {omittedQueues} from '../helpers/network.ts'
+import {run, runAs} from '../helpers/run.ts'
+import {writeTemporaryFile} from '../helpers/stub_broker.ts'
 
 const backup = ['get_messages', 'orders', '--remove', '--formatter', 'json_stream']
 const payloadsIn = (lines: string) =>

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testHealthCheck, testMissingCheck, testOtherNode} from '../helpers/base_commands.js'
-import {management, mockOverview} from '../helpers/management.js'
-import {runAs} from '../helpers/run.js'
+import {testHealthCheck, testMissingCheck, testOtherNode} from '../helpers/base_commands.ts'
+import {management, mockOverview} from '../helpers/management.ts'
+import {runAs} from '../helpers/run.ts'
 
 const argv = ['has_reached_target_cluster_size']
 const get = () => management().get('/api/health/checks/reached-target-cluster-size')

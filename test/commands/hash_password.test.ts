@@ -2,7 +2,7 @@ import {createHash, pbkdf2Sync} from 'node:crypto'
 
 import {describe, expect, it} from 'vitest'
 
-import {run, runAs} from '../helpers/run.js'
+import {run, runAs} from '../helpers/run.ts'
 
 function isHashOf(text: string, algorithm: string, password: string): boolean {
   const bytes = Buffer.from(text, 'base64')

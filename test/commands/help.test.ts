@@ -3,9 +3,9 @@ import {stripVTControlCharacters} from 'node:util'
 
 import {describe, expect, it} from 'vitest'
 
-import {commandGroups, helpPages} from '../../src/cli/parser/help_groups.js'
-import {identifyTool} from '../../src/cli/parser/tools.js'
-import {run, runAs, withStreams} from '../helpers/run.js'
+import {commandGroups, helpPages} from '../../src/cli/parser/help_groups.ts'
+import {identifyTool} from '../../src/cli/parser/tools.ts'
+import {run, runAs, withStreams} from '../helpers/run.ts'
 
 describe('help', () => {
   const {subtopics} = identifyTool('rmqctl')

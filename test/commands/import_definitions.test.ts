@@ -2,12 +2,12 @@ import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
-import {testBrokerCommand} from '../helpers/base_commands.js'
-import {deriveResponse} from '../helpers/derived_responses.js'
-import {accessRefused} from '../helpers/fake_broker.js'
-import {FakeDirectory, fullAccess} from '../helpers/fake_directory.js'
-import {interceptGrantRemoval, management, mockOverview, mockVhostCreationChecks} from '../helpers/management.js'
-import {run, runAs} from '../helpers/run.js'
+import {testBrokerCommand} from '../helpers/base_commands.ts'
+import {deriveResponse} from '../helpers/derived_responses.ts'
+import {accessRefused} from '../helpers/fake_broker.ts'
+import {FakeDirectory, fullAccess} from '../helpers/fake_directory.ts'
+import {interceptGrantRemoval, management, mockOverview, mockVhostCreationChecks} from '../helpers/management.ts'
+import {run, runAs} from '../helpers/run.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'import-'))
 afterAll(() => rmSync(directory, {recursive: true}))

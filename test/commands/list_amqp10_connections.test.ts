@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-import {mockConnections, mockOverview, mockWhoami} from '../helpers/management.js'
-import {useSettledStatistics} from '../helpers/network.js'
-import {run} from '../helpers/run.js'
+import {mockConnections, mockOverview, mockWhoami} from '../helpers/management.ts'
+import {useSettledStatistics} from '../helpers/network.ts'
+import {run} from '../helpers/run.ts'
 
 const banner = 'Listing AMQP 1.0 connections ...\n'
 const argv = ['list_amqp10_connections']

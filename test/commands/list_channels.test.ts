@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management, mockNoHiddenClients, mockWhoami} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testBrokerCommand} from '../helpers/base_commands.ts'
+import {management, mockNoHiddenClients, mockWhoami} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const get = (columns = 'name,node,user,consumer_count,messages_unacknowledged') =>
   management().get('/api/channels').query({columns})

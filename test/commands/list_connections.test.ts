@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {testList} from '../helpers/base_commands.js'
-import {management, mockConnections, mockNoHiddenClients, mockOverview, mockWhoami} from '../helpers/management.js'
-import {useSettledStatistics} from '../helpers/network.js'
-import {run} from '../helpers/run.js'
+import {testList} from '../helpers/base_commands.ts'
+import {management, mockConnections, mockNoHiddenClients, mockOverview, mockWhoami} from '../helpers/management.ts'
+import {useSettledStatistics} from '../helpers/network.ts'
+import {run} from '../helpers/run.ts'
 
 const get = (columns = 'name,user,peer_host,peer_port,state') => mockConnections(`${columns},protocol,type`)
 const banner = 'Listing connections ...\n'

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {testBrokerCommand} from '../helpers/base_commands.js'
+import {testBrokerCommand} from '../helpers/base_commands.ts'
 import {
   hiddenVhostError,
   management,
@@ -8,9 +8,9 @@ import {
   mockWhoami,
   notFound,
   specialChars,
-} from '../helpers/management.js'
-import {useSettledStatistics} from '../helpers/network.js'
-import {run} from '../helpers/run.js'
+} from '../helpers/management.ts'
+import {useSettledStatistics} from '../helpers/network.ts'
+import {run} from '../helpers/run.ts'
 
 useSettledStatistics()
 

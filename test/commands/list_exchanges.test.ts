@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {testList} from '../helpers/base_commands.js'
+import {testList} from '../helpers/base_commands.ts'
 import {
   hiddenVhostError,
   management,
@@ -8,8 +8,8 @@ import {
   mockWhoami,
   notFound,
   specialChars,
-} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const get = (columns = 'name,type', vhost = 'orders') =>
   management().get(`/api/exchanges/${vhost}`).query({columns, disable_stats: 'true'})

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {run, runAs} from '../helpers/run.js'
+import {run, runAs} from '../helpers/run.ts'
 
 describe('list_hashes', () => {
   it('lists what Node.js supports, as Erlang terms, without a request', async () => {

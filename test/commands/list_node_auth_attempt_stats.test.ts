@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, mockNodes, mockOverview, notFound, origin} from '../helpers/management.js'
-import {run, runAs} from '../helpers/run.js'
+import {management, mockNodes, mockOverview, notFound, origin} from '../helpers/management.ts'
+import {run, runAs} from '../helpers/run.ts'
 
 const argv = ['list_node_auth_attempt_stats']
 const banner = 'Listing authentication\n attempts for node "rabbit@one" ...\n'

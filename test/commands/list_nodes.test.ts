@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
-import {FakeBroker} from '../helpers/fake_broker.js'
-import {run} from '../helpers/run.js'
+import {FakeBroker} from '../helpers/fake_broker.ts'
+import {run} from '../helpers/run.ts'
 
 const statistics = {
   mem_alarm: false,

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testList} from '../helpers/base_commands.js'
-import {management, mockExistingVhost, mockWhoami, notFound, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testList} from '../helpers/base_commands.ts'
+import {management, mockExistingVhost, mockWhoami, notFound, specialChars} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const get = (vhost = 'orders') => management().get(`/api/operator-policies/${vhost}`)
 const argv = ['list_operator_policies', '-p', 'orders']

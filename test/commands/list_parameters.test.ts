@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testList, testUnknownVhost} from '../helpers/base_commands.js'
-import {management, mockExistingVhost, notFound} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testList, testUnknownVhost} from '../helpers/base_commands.ts'
+import {management, mockExistingVhost, notFound} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const get = () => management().get('/api/parameters')
 const vhost = () => management().get('/api/policies/orders')

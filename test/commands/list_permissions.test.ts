@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testEmptyList, testList, testUnknownVhost} from '../helpers/base_commands.js'
-import {management, notFound, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testEmptyList, testList, testUnknownVhost} from '../helpers/base_commands.ts'
+import {management, notFound, specialChars} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const get = (vhost = 'orders') => management().get(`/api/vhosts/${vhost}/permissions`)
 const banner = 'Listing permissions for vhost "orders" ...\n'

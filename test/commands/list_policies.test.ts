@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testEmptyList, testList, testUnknownVhost} from '../helpers/base_commands.js'
-import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testEmptyList, testList, testUnknownVhost} from '../helpers/base_commands.ts'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const get = (vhost = 'orders') => management().get(`/api/policies/${vhost}`)
 const banner = 'Listing policies for vhost "orders" ...\n'

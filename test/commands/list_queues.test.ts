@@ -1,8 +1,8 @@
 import nock from 'nock'
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import {availabilityFields} from '../../src/model/queue_counts.js'
-import {testList} from '../helpers/base_commands.js'
-import {useFakeClock} from '../helpers/clock.js'
+import {availabilityFields} from '../../src/model/queue_counts.ts'
+import {testList} from '../helpers/base_commands.ts'
+import {useFakeClock} from '../helpers/clock.ts'
 import {
   fullGrantAdvice,
   hiddenVhostError,
@@ -15,10 +15,10 @@ import {
   notFound,
   specialChars,
   statisticsProbe,
-} from '../helpers/management.js'
-import {omittedQueues, useSettledStatistics} from '../helpers/network.js'
-import {mockQueueSources} from '../helpers/queue_sources.js'
-import {run} from '../helpers/run.js'
+} from '../helpers/management.ts'
+import {omittedQueues, useSettledStatistics} from '../helpers/network.ts'
+import {mockQueueSources} from '../helpers/queue_sources.ts'
+import {run} from '../helpers/run.ts'
 
 const definitions = {disable_stats: 'true', sort: ''}
 const totals = {disable_stats: 'true', enable_queue_totals: 'true', sort: ''}

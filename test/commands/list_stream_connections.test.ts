@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, mockOverview, mockWhoami, notFound} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {management, mockOverview, mockWhoami, notFound} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const get = (columns: string) => management().get('/api/stream/connections').query({columns})
 const banner = 'Listing stream connections ...\n'

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, mockOverview, notFound} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {management, mockOverview, notFound} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const get = () =>
   management()

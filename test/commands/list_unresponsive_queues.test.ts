@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-import {FakeBroker} from '../helpers/fake_broker.js'
-import {omittedQueues as records} from '../helpers/network.js'
-import {run} from '../helpers/run.js'
+import {FakeBroker} from '../helpers/fake_broker.ts'
+import {omittedQueues as records} from '../helpers/network.ts'
+import {run} from '../helpers/run.ts'
 
 const members = ['rabbit@one', 'rabbit@two', 'rabbit@three']
 const classic = {vhost: '/', name: 'orders', type: 'classic', state: 'running'}

@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
 
-import {testList} from '../helpers/base_commands.js'
-import {testLimitsList} from '../helpers/limits.js'
-import {management, notFound} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testList} from '../helpers/base_commands.ts'
+import {testLimitsList} from '../helpers/limits.ts'
+import {management, notFound} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const get = (username = 'alice') => management().get(`/api/user-limits/${username}`)
 const all = () => management().get('/api/user-limits')

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testBrokerCommand} from '../helpers/base_commands.ts'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const get = (username = 'alice') => management().get(`/api/users/${username}/topic-permissions`)
 const argv = ['list_user_topic_permissions', 'alice']

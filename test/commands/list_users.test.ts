@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testList} from '../helpers/base_commands.js'
-import {management, mockOverview, mockWhoami} from '../helpers/management.js'
-import {run, runAs} from '../helpers/run.js'
+import {testList} from '../helpers/base_commands.ts'
+import {management, mockOverview, mockWhoami} from '../helpers/management.ts'
+import {run, runAs} from '../helpers/run.ts'
 
 const get = () => management().get('/api/users').query({columns: 'name,tags'})
 const users = [

@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
 
-import {testList, testUnknownVhost} from '../helpers/base_commands.js'
-import {testLimitsList} from '../helpers/limits.js'
-import {management, mockOverview, mockWhoami, notFound} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testList, testUnknownVhost} from '../helpers/base_commands.ts'
+import {testLimitsList} from '../helpers/limits.ts'
+import {management, mockOverview, mockWhoami, notFound} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const get = (vhost = 'orders') => management().get(`/api/vhost-limits/${vhost}`)
 const all = () => management().get('/api/vhost-limits')

@@ -1,6 +1,6 @@
 import {describe} from 'vitest'
-import {testMqttList} from '../helpers/mqtt.js'
-import {useSettledStatistics} from '../helpers/network.js'
+import {testMqttList} from '../helpers/mqtt.ts'
+import {useSettledStatistics} from '../helpers/network.ts'
 
 useSettledStatistics()
 

@@ -2,7 +2,7 @@ import {chmodSync, rmSync, statSync, writeFileSync} from 'node:fs'
 
 import nock from 'nock'
 import {describe, expect, it, onTestFinished, vi} from 'vitest'
-import {CertificateAuthority} from '../helpers/certificates.js'
+import {CertificateAuthority} from '../helpers/certificates.ts'
 import {
   acceptToken,
   issuer,
@@ -10,9 +10,9 @@ import {
   mockDiscovery,
   toTokenResponse,
   useSingleSignOn,
-} from '../helpers/issuer.js'
-import {management, origin} from '../helpers/management.js'
-import {runAs} from '../helpers/run.js'
+} from '../helpers/issuer.ts'
+import {management, origin} from '../helpers/management.ts'
+import {runAs} from '../helpers/run.ts'
 
 const {env, run, logIn, listFiles, writeProfile, makeTokenDue} = useSingleSignOn()
 const expectUsersWith = (token: string) => acceptToken(token).get('/api/users').query(true).reply(200, [])

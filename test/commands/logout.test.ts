@@ -3,7 +3,7 @@ import {setTimeout} from 'node:timers/promises'
 
 import {describe, expect, it} from 'vitest'
 
-import {acceptToken, mockDiscovery, toTokenResponse, useSingleSignOn} from '../helpers/issuer.js'
+import {acceptToken, mockDiscovery, toTokenResponse, useSingleSignOn} from '../helpers/issuer.ts'
 
 const {env, run, logIn, listFiles, makeTokenDue} = useSingleSignOn()
 const mockRevocation = () => mockDiscovery().post('/revoke', ({token}) => token === 's3cret-refresh-first')

@@ -1,9 +1,9 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import {generateMoveName, toMoveNamePattern} from '../../src/operations/temporary.js'
-import {useFakeClock} from '../helpers/clock.js'
-import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.js'
-import {run} from '../helpers/run.js'
-import {createToken} from '../helpers/tokens.js'
+import {generateMoveName, toMoveNamePattern} from '../../src/operations/temporary.ts'
+import {useFakeClock} from '../helpers/clock.ts'
+import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.ts'
+import {run} from '../helpers/run.ts'
+import {createToken} from '../helpers/tokens.ts'
 
 const contents = () => ({a: broker.getPayloads('a'), b: broker.getPayloads('b')})
 

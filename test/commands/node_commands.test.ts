@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {management} from '../helpers/management.js'
+import {management} from '../helpers/management.ts'
 
-import {commands, listInvalidCases, nodeCommands, splitArgs} from '../helpers/node_commands.js'
-import {run} from '../helpers/run.js'
+import {commands, listInvalidCases, nodeCommands, splitArgs} from '../helpers/node_commands.ts'
+import {run} from '../helpers/run.ts'
 
 /** The commands that the API cannot serve. They need a node's own tool. */
 const all = Object.values(commands).filter(({viaReason}) => viaReason)

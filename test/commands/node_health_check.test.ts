@@ -1,7 +1,7 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {useFakeClock} from '../helpers/clock.js'
-import {management, mockNodes, mockOverview, origin} from '../helpers/management.js'
-import {run, runAs} from '../helpers/run.js'
+import {useFakeClock} from '../helpers/clock.ts'
+import {management, mockNodes, mockOverview, origin} from '../helpers/management.ts'
+import {run, runAs} from '../helpers/run.ts'
 
 const advice = 'Use one of the options covered in https://www.rabbitmq.com/monitoring.html#health-checks instead.\n'
 const notice = (seconds = 70, node = 'rabbit@one') =>

@@ -1,9 +1,9 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 
-import {testBrokerCommand} from '../helpers/base_commands.js'
-import {useFakeClock} from '../helpers/clock.js'
-import {management, mockOverview, origin} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testBrokerCommand} from '../helpers/base_commands.ts'
+import {useFakeClock} from '../helpers/clock.ts'
+import {management, mockOverview, origin} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const banner = (node = 'rabbit@one', ms = 60_000) =>
   `Will ping ${node}. This only checks if the OS process is running and registered with epmd. Timeout: ${ms} ms.`

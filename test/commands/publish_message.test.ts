@@ -1,10 +1,10 @@
 import {describe, expect, it, vi} from 'vitest'
-import {useFakeClock} from '../helpers/clock.js'
-import {writeDefinitionsFile} from '../helpers/definitions_file.js'
-import {FakeBroker} from '../helpers/fake_broker.js'
-import {FakeDirectory} from '../helpers/fake_directory.js'
-import {management, mockUnwritableUsers, mockWhoami} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {useFakeClock} from '../helpers/clock.ts'
+import {writeDefinitionsFile} from '../helpers/definitions_file.ts'
+import {FakeBroker} from '../helpers/fake_broker.ts'
+import {FakeDirectory} from '../helpers/fake_directory.ts'
+import {management, mockUnwritableUsers, mockWhoami} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 describe('publish_message', () => {
   it('exits with 64 without arguments, before any request', async () => {

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
-import {testAction, testSelection} from '../helpers/base_commands.js'
-import {useFakeClock} from '../helpers/clock.js'
+import {testAction, testSelection} from '../helpers/base_commands.ts'
+import {useFakeClock} from '../helpers/clock.ts'
 import {
   grantAdvice,
   hiddenVhostError,
@@ -11,8 +11,8 @@ import {
   mockWhoami,
   notFound,
   specialChars,
-} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const purge = (vhost = 'orders', name = 'q') => management().delete(`/api/queues/${vhost}/${name}/contents`)
 const banner = "Purging queue 'q' in vhost 'orders' ...\n"

@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
 
-import {testAction} from '../helpers/base_commands.js'
-import {management, mockWhoami} from '../helpers/management.js'
-import {mirroringOnlyPolicy, mirroringPolicy, nonMirroringPolicy} from '../helpers/mirroring.js'
-import {run} from '../helpers/run.js'
+import {testAction} from '../helpers/base_commands.ts'
+import {management, mockWhoami} from '../helpers/management.ts'
+import {mirroringOnlyPolicy, mirroringPolicy, nonMirroringPolicy} from '../helpers/mirroring.ts'
+import {run} from '../helpers/run.ts'
 
 const list = () => management().get('/api/policies')
 const argv = ['remove_classic_queue_mirroring_from_policies']

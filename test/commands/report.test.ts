@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-import {useFakeClock} from '../helpers/clock.js'
-import {management, mockOverview, notFound, origin} from '../helpers/management.js'
-import {run, runAs} from '../helpers/run.js'
+import {useFakeClock} from '../helpers/clock.ts'
+import {management, mockOverview, notFound, origin} from '../helpers/management.ts'
+import {run, runAs} from '../helpers/run.ts'
 
 const banner = 'Reporting server status of node rabbit@one ...\n'
 const empty: Record<string, object> = {

@@ -1,8 +1,8 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {generateMoveName} from '../../src/operations/temporary.js'
-import {useFakeClock} from '../helpers/clock.js'
-import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
-import {run} from '../helpers/run.js'
+import {generateMoveName} from '../../src/operations/temporary.ts'
+import {useFakeClock} from '../helpers/clock.ts'
+import {accessRefused, FakeBroker} from '../helpers/fake_broker.ts'
+import {run} from '../helpers/run.ts'
 
 const toFailed = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'}
 const deadLetter = (queue: string) => deadLetterWithKey(queue, queue)

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, mockOverview, notFound, origin, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {management, mockOverview, notFound, origin, specialChars} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const list = () => management().get('/api/federation-links')
 const restart = (vhost = '%2F', id = '5c470aa2', node = 'rabbit%40one') =>

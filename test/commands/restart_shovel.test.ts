@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest'
-import {dryRunMessage} from '../helpers/base_commands.js'
+import {dryRunMessage} from '../helpers/base_commands.ts'
 
 import {
   grantAdvice,
@@ -9,8 +9,8 @@ import {
   notFound,
   origin,
   specialChars,
-} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const restart = (name = 's', vhost = 'orders') => management().delete(`/api/shovels/vhost/${vhost}/${name}/restart`)
 const parameter = () => management().get('/api/parameters/shovel/orders/s')

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {dryRunMessage} from '../helpers/base_commands.js'
+import {dryRunMessage} from '../helpers/base_commands.ts'
 
-import {management, mockOverview, mockWhoami, notFound, origin, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {management, mockOverview, mockWhoami, notFound, origin, specialChars} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const getVhost = (vhost = 'orders') =>
   management().get(`/api/vhosts/${vhost}`).query({columns: 'cluster_state', disable_stats: 'true'})

@@ -1,9 +1,9 @@
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
-import {computeChecksum} from '../../src/operations/checksums.js'
-import {Io} from '../../src/output/io.js'
-import {useFakeClock} from '../helpers/clock.js'
-import {bootMs, FakeCluster, type FakeNode} from '../helpers/fake_cluster.js'
-import {run, runAs, withStreams} from '../helpers/run.js'
+import {computeChecksum} from '../../src/operations/checksums.ts'
+import {Io} from '../../src/output/io.ts'
+import {useFakeClock} from '../helpers/clock.ts'
+import {bootMs, FakeCluster, type FakeNode} from '../helpers/fake_cluster.ts'
+import {run, runAs, withStreams} from '../helpers/run.ts'
 
 let cluster: FakeCluster
 beforeEach(() => void useFakeClock({minSleepMs: 2000}))

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testAction} from '../helpers/base_commands.js'
-import {management, specialChars} from '../helpers/management.js'
-import {run, runAs} from '../helpers/run.js'
+import {testAction} from '../helpers/base_commands.ts'
+import {management, specialChars} from '../helpers/management.ts'
+import {run, runAs} from '../helpers/run.ts'
 
 const put = () => management().put('/api/global-parameters/region', {value: 'eu'})
 const argv = ['set_global_parameter', 'region', '"eu"']

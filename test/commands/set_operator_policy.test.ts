@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
 
-import {testAction} from '../helpers/base_commands.js'
-import {testInvalidJson} from '../helpers/json_arguments.js'
-import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testAction} from '../helpers/base_commands.ts'
+import {testInvalidJson} from '../helpers/json_arguments.ts'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const put = (vhost = 'orders', name = 'ceiling') => management().put(`/api/operator-policies/${vhost}/${name}`)
 const list = () => management().get('/api/operator-policies/orders')

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testAction} from '../helpers/base_commands.js'
-import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
-import {run, runAs} from '../helpers/run.js'
+import {testAction} from '../helpers/base_commands.ts'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.ts'
+import {run, runAs} from '../helpers/run.ts'
 
 const put = () => management().put('/api/parameters/federation-upstream/orders/eu', {value: {uri: 'amqp://'}})
 const argv = ['set_parameter', '-p', 'orders', 'federation-upstream', 'eu', '{"uri":"amqp://"}']

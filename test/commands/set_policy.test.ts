@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
-import {testAction} from '../helpers/base_commands.js'
-import {FakeBroker} from '../helpers/fake_broker.js'
-import {testInvalidJson} from '../helpers/json_arguments.js'
-import {hiddenVhostError, management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
-import {run, runAs, withStreams} from '../helpers/run.js'
+import {testAction} from '../helpers/base_commands.ts'
+import {FakeBroker} from '../helpers/fake_broker.ts'
+import {testInvalidJson} from '../helpers/json_arguments.ts'
+import {hiddenVhostError, management, mockWhoami, notFound, specialChars} from '../helpers/management.ts'
+import {run, runAs, withStreams} from '../helpers/run.ts'
 
 const put = (vhost = 'orders', name = 'limit') => management().put(`/api/policies/${vhost}/${name}`)
 const list = () => management().get('/api/policies/orders')

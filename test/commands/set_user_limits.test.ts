@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
 
-import {testAction} from '../helpers/base_commands.js'
-import {testInvalidJson} from '../helpers/json_arguments.js'
-import {management, notFound, specialChars} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {testAction} from '../helpers/base_commands.ts'
+import {testInvalidJson} from '../helpers/json_arguments.ts'
+import {management, notFound, specialChars} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const put = (limit: string, value: unknown, username = 'alice') =>
   management().put(`/api/user-limits/${username}/${limit}`, {value} as never)

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, mockOverview, mockUnwritableUsers, mockWhoami, notFound, origin} from '../helpers/management.js'
-import {run, runAs, withStreams} from '../helpers/run.js'
+import {management, mockOverview, mockUnwritableUsers, mockWhoami, notFound, origin} from '../helpers/management.ts'
+import {run, runAs, withStreams} from '../helpers/run.ts'
 
 const get = () => management().get('/api/shovels')
 const banner = 'Shovel status on node rabbit@one\n'

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
-import {testBrokerCommand} from '../helpers/base_commands.js'
-import {useFakeClock} from '../helpers/clock.js'
+import {testBrokerCommand} from '../helpers/base_commands.ts'
+import {useFakeClock} from '../helpers/clock.ts'
 import {
   management,
   mockAlarms,
@@ -9,9 +9,9 @@ import {
   mockOverview,
   notFound,
   origin,
-} from '../helpers/management.js'
-import {useSettledStatistics} from '../helpers/network.js'
-import {run, withStreams} from '../helpers/run.js'
+} from '../helpers/management.ts'
+import {useSettledStatistics} from '../helpers/network.ts'
+import {run, withStreams} from '../helpers/run.ts'
 
 const [one, two] = ['rabbit@one', 'rabbit@two'] as const
 const columns = {

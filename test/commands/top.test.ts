@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {management} from '../helpers/management.js'
-import {omittedQueues} from '../helpers/network.js'
-import {run} from '../helpers/run.js'
+import {management} from '../helpers/management.ts'
+import {omittedQueues} from '../helpers/network.ts'
+import {run} from '../helpers/run.ts'
 
 const queue = {vhost: 'orders', name: 'invoices', type: 'quorum', state: 'running', messages_ready: 1234}
 

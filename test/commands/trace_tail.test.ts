@@ -1,8 +1,8 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import {useFakeClock} from '../helpers/clock.js'
-import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
-import {run} from '../helpers/run.js'
-import {createToken} from '../helpers/tokens.js'
+import {useFakeClock} from '../helpers/clock.ts'
+import {accessRefused, FakeBroker} from '../helpers/fake_broker.ts'
+import {run} from '../helpers/run.ts'
+import {createToken} from '../helpers/tokens.ts'
 
 describe('trace_tail', () => {
   for (const args of [

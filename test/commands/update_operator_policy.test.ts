@@ -1,6 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {createMessages, FakeBroker} from '../helpers/fake_broker.js'
-import {run} from '../helpers/run.js'
+import {createMessages, FakeBroker} from '../helpers/fake_broker.ts'
+import {run} from '../helpers/run.ts'
 
 const original = {pattern: '^orders', 'apply-to': 'queues', priority: 7, definition: {'message-ttl': 60_000}}
 

@@ -1,7 +1,7 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {useFakeClock} from '../helpers/clock.js'
-import {createMessages, FakeBroker} from '../helpers/fake_broker.js'
-import {run} from '../helpers/run.js'
+import {useFakeClock} from '../helpers/clock.ts'
+import {createMessages, FakeBroker} from '../helpers/fake_broker.ts'
+import {run} from '../helpers/run.ts'
 
 const definition = {'max-length': 100, 'message-ttl': 60_000}
 const policy = {vhost: '/', name: 'limit', pattern: '^orders', 'apply-to': 'queues', priority: 7, definition}

@@ -3,7 +3,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {run} from '../helpers/run.js'
+import {run} from '../helpers/run.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'validate-'))
 afterAll(() => rmSync(directory, {recursive: true}))

@@ -2,8 +2,8 @@ import {readFileSync} from 'node:fs'
 
 import {describe, expect, it} from 'vitest'
 
-import {management, mockOverview} from '../helpers/management.js'
-import {run, runAs} from '../helpers/run.js'
+import {management, mockOverview} from '../helpers/management.ts'
+import {run, runAs} from '../helpers/run.ts'
 
 const {version} = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'))
 const brokerVersion = '4.3.6'

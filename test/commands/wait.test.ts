@@ -1,7 +1,7 @@
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
-import {useFakeClock} from '../helpers/clock.js'
-import {management, mockOverview} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {useFakeClock} from '../helpers/clock.ts'
+import {management, mockOverview} from '../helpers/management.ts'
+import {run} from '../helpers/run.ts'
 
 const getOverview = () => management().get('/api/overview').query({columns: 'node', disable_stats: 'true'})
 

@@ -1,9 +1,9 @@
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
 
-import {management, origin} from '../helpers/management.js'
-import {run, runAs} from '../helpers/run.js'
-import {createToken} from '../helpers/tokens.js'
+import {management, origin} from '../helpers/management.ts'
+import {run, runAs} from '../helpers/run.ts'
+import {createToken} from '../helpers/tokens.ts'
 
 function mockUser(vhosts: string[], tags: string[] | string = ['management', 'policymaker']) {
   management().get('/api/whoami').reply(200, {name: 'alice', tags})

@@ -3,12 +3,12 @@ import {createHash} from 'node:crypto'
 import amqp from 'amqplib'
 import {beforeAll, expect, inject, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {type Broker, startBroker} from '../helpers/broker/index.js'
-import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {targetVersion} from './states.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {type Broker, startBroker} from '../helpers/broker/index.ts'
+import {drainQueue, fillQueue} from '../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {targetVersion} from './states.ts'
 
 let source: Broker
 let target: Broker

@@ -1,5 +1,5 @@
-import {testedVersions} from '../../src/model/capabilities.js'
-import type {BrokerVersion} from '../helpers/broker/versions.js'
+import {testedVersions} from '../../src/model/capabilities.ts'
+import type {BrokerVersion} from '../helpers/broker/versions.ts'
 
 /** A broker as somebody really has it. Each one is a project of the matrix, such as `4.2.5 killed`. */
 export interface State {

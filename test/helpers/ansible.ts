@@ -2,9 +2,9 @@ import {execFile} from 'node:child_process'
 import {fileURLToPath} from 'node:url'
 import {promisify} from 'node:util'
 
-import {detectMachine} from './broker/machine.js'
-import {requireProgram} from './programs.js'
-import {assertNoSecrets} from './secret_scan.js'
+import {detectMachine} from './broker/machine.ts'
+import {requireProgram} from './programs.ts'
+import {assertNoSecrets} from './secret_scan.ts'
 
 interface TaskResult {
   changed: boolean

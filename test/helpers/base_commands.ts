@@ -10,8 +10,8 @@ import {
   mockWhoami,
   notFound,
   origin,
-} from './management.js'
-import {run, runAs} from './run.js'
+} from './management.ts'
+import {run, runAs} from './run.ts'
 
 interface CommandSpec {
   /** A command line that succeeds. */

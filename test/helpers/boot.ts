@@ -1,8 +1,8 @@
 import {expect, it} from 'vitest'
 
-import {testNodeInfo} from './base_commands.js'
-import {mockListenerCheck, mockListeners, mockNodes, mockOverview, origin} from './management.js'
-import {run} from './run.js'
+import {testNodeInfo} from './base_commands.ts'
+import {mockListenerCheck, mockListeners, mockNodes, mockOverview, origin} from './management.ts'
+import {run} from './run.ts'
 
 interface BootStateSpec {
   command: string

@@ -2,7 +2,7 @@ import {subscribe, unsubscribe} from 'node:diagnostics_channel'
 import timers from 'node:timers/promises'
 
 import {onTestFinished, vi} from 'vitest'
-import {clock} from '../../src/lib/clock.js'
+import {clock} from '../../src/lib/clock.ts'
 
 /**
  * Freezes the clock until the test ends, so that no timeout depends on machine load. Time advances only when the

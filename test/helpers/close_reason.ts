@@ -1,7 +1,7 @@
 import {expect, it} from 'vitest'
 
-import {mockOverview} from './management.js'
-import {run} from './run.js'
+import {mockOverview} from './management.ts'
+import {run} from './run.ts'
 
 /**
  * Tests a command that closes connections with a reason for the clients. nock cannot receive non-ASCII bytes, so only

@@ -4,7 +4,7 @@ import {join} from 'node:path'
 
 import {afterAll} from 'vitest'
 
-import {runAs} from './run.js'
+import {runAs} from './run.ts'
 
 /** `config` prints settings from the environment, and sends no request that could be traced. */
 const withoutTrace = {RMQCTL_TRACE_HTTP: ''}

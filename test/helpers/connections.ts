@@ -1,13 +1,13 @@
 import {inspect} from 'node:util'
 
 import {afterEach, expect} from 'vitest'
-import type {HttpClient} from '../../src/client/http/client.js'
-import type {ConnectionLimits} from '../../src/client/http/options.js'
-import {connect} from '../../src/config/connect.js'
-import {ToolError} from '../../src/lib/errors.js'
-import {createTestContext} from './context.js'
-import {Servers} from './servers.js'
-import {createSettings, type SettingsOverrides} from './settings.js'
+import type {HttpClient} from '../../src/client/http/client.ts'
+import type {ConnectionLimits} from '../../src/client/http/options.ts'
+import {connect} from '../../src/config/connect.ts'
+import {ToolError} from '../../src/lib/errors.ts'
+import {createTestContext} from './context.ts'
+import {Servers} from './servers.ts'
+import {createSettings, type SettingsOverrides} from './settings.ts'
 
 export interface StubResponse {
   status?: number

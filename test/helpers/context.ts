@@ -1,5 +1,5 @@
 import {PassThrough} from 'node:stream'
-import {type Context, createContext} from '../../src/output/context.js'
+import {type Context, createContext} from '../../src/output/context.ts'
 
 /**
  * Creates a context for code that is tested without a command: this process's streams, no progress line, and only the

@@ -1,4 +1,4 @@
-import {InterceptingProxy} from './intercepting_proxy.js'
+import {InterceptingProxy} from './intercepting_proxy.ts'
 
 /** A request that has passed the proxy. */
 interface CountedRequest {

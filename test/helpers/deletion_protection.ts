@@ -1,8 +1,8 @@
 import {expect, it} from 'vitest'
 
-import {testAction} from './base_commands.js'
-import {management, mockOverview, mockWhoami, notFound, specialChars} from './management.js'
-import {run} from './run.js'
+import {testAction} from './base_commands.ts'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from './management.ts'
+import {run} from './run.ts'
 
 /**
  * Tests a command that changes the deletion protection of a virtual host.

@@ -1,4 +1,4 @@
-import {notFound} from './management.js'
+import {notFound} from './management.ts'
 
 type Fields = Record<string, unknown>
 

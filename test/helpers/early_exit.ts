@@ -2,7 +2,7 @@ import {mkdtempSync, readdirSync, readFileSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {onTestFinished, vi} from 'vitest'
-import {Shutdown} from '../../src/output/signals.js'
+import {Shutdown} from '../../src/output/signals.ts'
 
 /** Returns a function that runs the shutdown hooks as a signal would, without ending the process. */
 export function captureShutdownHooks(): () => Promise<unknown> {

@@ -1,6 +1,6 @@
 import {expect, it} from 'vitest'
 
-import {run, runAs} from './run.js'
+import {run, runAs} from './run.ts'
 
 const listInvalidFlags = (cipherSuffix: string, iterationsSuffix: string) =>
   [

@@ -1,10 +1,10 @@
-import type {ReceivedMessage} from '../../src/client/api/messages/index.js'
-import type {JsonObject} from '../../src/lib/json.js'
-import {listMatching, type PolicyTarget} from '../../src/model/effective_policy.js'
-import type {NamedPolicy} from '../../src/model/policy.js'
-import {notFound, origin} from './management.js'
-import {hasDefaultMock} from './network.js'
-import {fakeServers} from './nock_bridge.js'
+import type {ReceivedMessage} from '../../src/client/api/messages/index.ts'
+import type {JsonObject} from '../../src/lib/json.ts'
+import {listMatching, type PolicyTarget} from '../../src/model/effective_policy.ts'
+import type {NamedPolicy} from '../../src/model/policy.ts'
+import {notFound, origin} from './management.ts'
+import {hasDefaultMock} from './network.ts'
+import {fakeServers} from './nock_bridge.ts'
 
 type Fields = Record<string, unknown>
 type Reply = [status: number, body?: object]
@@ -69,8 +69,10 @@ export class FakeBroker {
   readonly fetchLimits = {messages: Number.POSITIVE_INFINITY, bytes: Number.POSITIVE_INFINITY}
   readonly #policyLists = new Map<string, NamedPolicy[]>()
   readonly #hooks: [RegExp, Hook][] = []
+  readonly version: string
 
-  constructor(readonly version = '4.2.5') {
+  constructor(version = '4.2.5') {
+    this.version = version
     fakeServers.set(origin, (method, url, body) => (hasDefaultMock(url) ? undefined : this.#handle(method, url, body)))
   }
 

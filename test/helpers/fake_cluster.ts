@@ -2,8 +2,8 @@ import {existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {onTestFinished} from 'vitest'
-import {notFound} from './management.js'
-import {fakeServers} from './nock_bridge.js'
+import {notFound} from './management.ts'
+import {fakeServers} from './nock_bridge.ts'
 
 type Fields = Record<string, unknown>
 type Reply = [status: number, body?: object]

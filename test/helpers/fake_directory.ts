@@ -1,7 +1,7 @@
 import {createHash} from 'node:crypto'
-import {FakeBroker} from './fake_broker.js'
-import {notFound, origin} from './management.js'
-import {fakeServers} from './nock_bridge.js'
+import {FakeBroker} from './fake_broker.ts'
+import {notFound, origin} from './management.ts'
+import {fakeServers} from './nock_bridge.ts'
 
 type Fields = Record<string, unknown>
 

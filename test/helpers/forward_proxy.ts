@@ -2,7 +2,7 @@ import {createServer, type IncomingMessage, request as requestUpstream} from 'no
 import {createServer as createSecureServer, type ServerOptions} from 'node:https'
 import {connect, type Socket} from 'node:net'
 
-import type {Servers} from './servers.js'
+import type {Servers} from './servers.ts'
 
 interface ProxyOptions {
   /** If set to anything but 200, the proxy responds with this status and forwards nothing. */

@@ -5,7 +5,7 @@ import {connect} from 'node:net'
 import {pipeline} from 'node:stream/promises'
 import {gzipSync} from 'node:zlib'
 
-import {findUnusedPort, Servers} from './servers.js'
+import {findUnusedPort, Servers} from './servers.ts'
 
 /** The broker's response to a forwarded request. */
 export interface UpstreamResponse {

@@ -4,7 +4,7 @@ import {join} from 'node:path'
 import {rootCertificates} from 'node:tls'
 import type {TestProject} from 'vitest/node'
 
-import {detectMachine, which} from './broker/machine.js'
+import {detectMachine, which} from './broker/machine.ts'
 
 declare module 'vitest' {
   export interface ProvidedContext {

@@ -5,9 +5,9 @@ import nock from 'nock'
 import {stringify} from 'smol-toml'
 import {beforeEach} from 'vitest'
 
-import {useConfigFile} from './config_file.js'
-import {management, origin} from './management.js'
-import {runAs} from './run.js'
+import {useConfigFile} from './config_file.ts'
+import {management, origin} from './management.ts'
+import {runAs} from './run.ts'
 
 export const issuer = 'https://sso.example'
 

@@ -1,7 +1,7 @@
 import {expect, it} from 'vitest'
 
-import {mockOverview} from './management.js'
-import {run, runAs} from './run.js'
+import {mockOverview} from './management.ts'
+import {run, runAs} from './run.ts'
 
 const messagePrefix = 'Could not parse JSON document: '
 const indentedPrefix = `{error,\n${' '.repeat(35)}{failed_to_decode_json,`

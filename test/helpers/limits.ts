@@ -1,9 +1,9 @@
 import type nock from 'nock'
 import {expect, it} from 'vitest'
 
-import {testBrokerCommand} from './base_commands.js'
-import {specialChars} from './management.js'
-import {run} from './run.js'
+import {testBrokerCommand} from './base_commands.ts'
+import {specialChars} from './management.ts'
+import {run} from './run.ts'
 
 /** A command that lists the limits of one user or virtual host, whose name follows `argv`. */
 interface LimitsListSpec {

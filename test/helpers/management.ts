@@ -1,5 +1,5 @@
 import nock from 'nock'
-import {toAlarms} from '../../src/client/api/nodes/index.js'
+import {toAlarms} from '../../src/client/api/nodes/index.ts'
 
 /** The default URL of rmqctl. */
 export const origin = 'http://localhost:15672'

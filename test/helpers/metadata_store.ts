@@ -1,5 +1,5 @@
-import {testHealthCheck, testMissingCheck, testOtherNode} from './base_commands.js'
-import {management} from './management.js'
+import {testHealthCheck, testMissingCheck, testOtherNode} from './base_commands.ts'
+import {management} from './management.ts'
 
 const failureMessage = 'Metadata store on node rabbit@one reports to not yet have finished initialization'
 

@@ -1,9 +1,9 @@
 import {createHash} from 'node:crypto'
 import nock from 'nock'
-import {deriveResponse} from './derived_responses.js'
-import {hasDefaultMock} from './network.js'
-import {type FakeReply, fakeServers} from './nock_bridge.js'
-import {run} from './run.js'
+import {deriveResponse} from './derived_responses.ts'
+import {hasDefaultMock} from './network.ts'
+import {type FakeReply, fakeServers} from './nock_bridge.ts'
+import {run} from './run.ts'
 
 /**
  * Creates a migration's shovel parameter, as stored on the new cluster. `destination` is the cluster that receives the

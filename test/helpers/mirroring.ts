@@ -1,8 +1,8 @@
 import {expect, it} from 'vitest'
 
-import {testList} from './base_commands.js'
-import {management, mockWhoami} from './management.js'
-import {run} from './run.js'
+import {testList} from './base_commands.ts'
+import {management, mockWhoami} from './management.ts'
+import {run} from './run.ts'
 
 /** A policy that mirrors classic queues, and also has another setting. */
 export const mirroringPolicy = {

@@ -1,6 +1,6 @@
 import {expect, it} from 'vitest'
-import {mockConnections, mockOverview, mockWhoami} from './management.js'
-import {run} from './run.js'
+import {mockConnections, mockOverview, mockWhoami} from './management.ts'
+import {run} from './run.ts'
 
 interface MqttListSpec {
   command: string

@@ -3,7 +3,7 @@ import {isDeepStrictEqual} from 'node:util'
 import nock from 'nock'
 import {afterAll, afterEach, beforeAll, beforeEach, expect} from 'vitest'
 
-import {activateNock, defaultServer, type FakeReply, fakeServers, fallbackServer, restoreNock} from './nock_bridge.js'
+import {activateNock, defaultServer, type FakeReply, fakeServers, fallbackServer, restoreNock} from './nock_bridge.ts'
 
 // nock responds to an unmatched request with 501, which a test might not notice, so these requests are collected.
 const unmatchedRequests: string[] = []

@@ -1,5 +1,5 @@
 import {parse} from 'shell-quote'
-import {readCommands} from '../../scripts/manifest.js'
+import {readCommands} from '../../scripts/manifest.ts'
 
 /** A rejected command line: its arguments, the exit code, and the error message. */
 type InvalidCase = [argv: string, exitCode: number, problem: string]

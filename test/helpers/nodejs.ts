@@ -1,6 +1,6 @@
 import {join} from 'node:path'
 
-import {installCondaPackages} from './broker/conda.js'
+import {installCondaPackages} from './broker/conda.ts'
 
 /**
  * Returns the path of a Node.js of a major version: the one in `RMQCTL_TEST_NODEJS_<major>`, the running one, or

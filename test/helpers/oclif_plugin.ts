@@ -5,7 +5,7 @@ import {dirname, join} from 'node:path'
 
 import {afterAll, beforeAll} from 'vitest'
 
-import {root} from './paths.js'
+import {root} from './paths.ts'
 
 /** The events for which the plugin has a hook. */
 export const events = ['init', 'prerun', 'postrun', 'finally']

@@ -6,9 +6,9 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {fileURLToPath} from 'node:url'
 
-import type {CommandOutcome} from './broker/index.js'
-import {mainBundle} from './paths.js'
-import {v8Options} from './v8_options.js'
+import type {CommandOutcome} from './broker/index.ts'
+import {mainBundle} from './paths.ts'
+import {v8Options} from './v8_options.ts'
 
 const script = fileURLToPath(new URL('persistent_process_child.js', import.meta.url))
 

@@ -1,10 +1,10 @@
-import type {JsonObject} from '../../src/lib/json.js'
-import {toDesiredState} from '../../src/operations/definitions/load/reader.js'
-import {compareWithBroker} from '../../src/operations/definitions/plan/comparison.js'
-import type {Plan} from '../../src/operations/definitions/plan/plan.js'
-import {createTestContext} from './context.js'
-import {writeDefinitionsFile} from './definitions_file.js'
-import {connectToMock} from './mock_client.js'
+import type {JsonObject} from '../../src/lib/json.ts'
+import {toDesiredState} from '../../src/operations/definitions/load/reader.ts'
+import {compareWithBroker} from '../../src/operations/definitions/plan/comparison.ts'
+import type {Plan} from '../../src/operations/definitions/plan/plan.ts'
+import {createTestContext} from './context.ts'
+import {writeDefinitionsFile} from './definitions_file.ts'
+import {connectToMock} from './mock_client.ts'
 
 /** Plans definitions for the virtual host `/` of the mocked API. */
 export async function planDefinitions(

@@ -4,8 +4,8 @@ import {buffer, text} from 'node:stream/consumers'
 
 import {inject} from 'vitest'
 
-import {program} from './paths.js'
-import {runInSharedProcess} from './persistent_process.js'
+import {program} from './paths.ts'
+import {runInSharedProcess} from './persistent_process.ts'
 
 const defaultEnv = {...inject('isolatedEnv'), ...inject('singleCaEnv'), RMQCTL_RETRIES: '0'}
 

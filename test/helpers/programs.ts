@@ -1,4 +1,4 @@
-import {detectMachine, which} from './broker/machine.js'
+import {detectMachine, which} from './broker/machine.ts'
 
 /**
  * Returns the path of a program that `npm run test:setup` installs.

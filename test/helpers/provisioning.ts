@@ -1,5 +1,5 @@
-import {deriveResponse} from './derived_responses.js'
-import {management, mockOverview, mockWhoami} from './management.js'
+import {deriveResponse} from './derived_responses.ts'
+import {management, mockOverview, mockWhoami} from './management.ts'
 
 /**
  * Mocks a broker with the given queues, or without a queue listing if `undefined`.

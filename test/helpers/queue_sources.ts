@@ -1,5 +1,5 @@
-import {management} from './management.js'
-import {omittedQueues} from './network.js'
+import {management} from './management.ts'
+import {omittedQueues} from './network.ts'
 
 type Fields = Record<string, unknown>
 

@@ -2,8 +2,8 @@ import {existsSync, readdirSync} from 'node:fs'
 import {machine} from 'node:os'
 import {join} from 'node:path'
 
-import {chrootPath} from './broker/chroot.js'
-import {detectMachine} from './broker/machine.js'
+import {chrootPath} from './broker/chroot.ts'
+import {detectMachine} from './broker/machine.ts'
 
 /**
  * Returns the command line that starts rabbitmqadmin v2, which is installed with the RabbitMQ of Debian sid.

@@ -1,5 +1,5 @@
 import {PassThrough, Readable} from 'node:stream'
-import {createContext} from '../../src/output/context.js'
+import {createContext} from '../../src/output/context.ts'
 
 /** Creates a context whose stdout and stderr are recorded together. */
 export function createRecordedContext({stdin = '', isTTY = false, env = {}} = {}) {

@@ -1,8 +1,8 @@
-import {clock} from '../../src/lib/clock.js'
-import type {JsonObject} from '../../src/lib/json.js'
-import type {ReplacementItem} from '../../src/operations/replace/item.js'
-import type {Journal} from '../../src/operations/replace/journal.js'
-import {temporaryObjectName} from '../../src/operations/temporary.js'
+import {clock} from '../../src/lib/clock.ts'
+import type {JsonObject} from '../../src/lib/json.ts'
+import type {ReplacementItem} from '../../src/operations/replace/item.ts'
+import type {Journal} from '../../src/operations/replace/journal.ts'
+import {temporaryObjectName} from '../../src/operations/temporary.ts'
 
 export const classic = {'x-queue-type': 'classic'}
 export const quorum = {'x-queue-type': 'quorum'}

@@ -18,8 +18,8 @@ import {
   removeResult,
   type WorkTree,
   writeResult,
-} from '../../scripts/test_results.js'
-import {listTests} from './summary_reporter.js'
+} from '../../scripts/test_results.ts'
+import {listTests} from './summary_reporter.ts'
 
 interface ProjectRun {
   project: TestProject

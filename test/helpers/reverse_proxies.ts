@@ -5,9 +5,9 @@ import {connect} from 'node:net'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
-import {installCondaPackages} from './broker/conda.js'
-import {findFreePorts} from './broker/ports.js'
-import {requireProgram} from './programs.js'
+import {installCondaPackages} from './broker/conda.ts'
+import {findFreePorts} from './broker/ports.ts'
+import {requireProgram} from './programs.ts'
 
 type Software = 'nginx' | 'apache2' | 'haproxy'
 

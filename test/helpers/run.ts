@@ -2,10 +2,10 @@ import {Readable, Writable} from 'node:stream'
 
 import {inject} from 'vitest'
 
-import {main} from '../../src/main.js'
-import {assertNetworkBlocked, withHealthyBroker} from './network.js'
-import {assertQuietSuccess, scanOutcome, traceEnv} from './secret_scan.js'
-import {sourceConfig} from './sources.js'
+import {main} from '../../src/main.ts'
+import {assertNetworkBlocked, withHealthyBroker} from './network.ts'
+import {assertQuietSuccess, scanOutcome, traceEnv} from './secret_scan.ts'
+import {sourceConfig} from './sources.ts'
 
 export interface RunOutcome {
   exitCode: number

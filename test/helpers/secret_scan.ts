@@ -1,6 +1,6 @@
 import {TestRunner} from 'vitest'
 
-import {identifyTool} from '../../src/cli/parser/tools.js'
+import {identifyTool} from '../../src/cli/parser/tools.ts'
 
 declare module 'vitest' {
   interface TaskMeta {

@@ -1,6 +1,6 @@
-import {Login} from '../../src/client/http/login.js'
-import type {Target} from '../../src/client/http/options.js'
-import type {Settings} from '../../src/config/resolve.js'
+import {Login} from '../../src/client/http/login.ts'
+import type {Target} from '../../src/client/http/options.ts'
+import type {Settings} from '../../src/config/resolve.ts'
 
 export type SettingsOverrides = Partial<Settings> & {
   username?: string

@@ -1,8 +1,8 @@
 import type {Command} from '@oclif/core/command'
 import {Config, Plugin} from '@oclif/core/config'
-import {readCommands} from '../../scripts/manifest.js'
-import {loadConfig} from '../../src/cli/oclif/config.js'
-import {root} from './paths.js'
+import {readCommands} from '../../scripts/manifest.ts'
+import {loadConfig} from '../../src/cli/oclif/config.ts'
+import {root} from './paths.ts'
 
 /** Loads the commands from `src` through vitest, so that they share modules such as the clock with the tests. */
 class SourcePlugin extends Plugin {

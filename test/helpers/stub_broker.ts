@@ -5,7 +5,7 @@ import {text} from 'node:stream/consumers'
 
 import {onTestFinished} from 'vitest'
 
-import {Servers} from './servers.js'
+import {Servers} from './servers.ts'
 
 /** Writes a file that exists until the test ends, and returns its path. */
 export function writeTemporaryFile(name: string, content: string | Buffer): string {

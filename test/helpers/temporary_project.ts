@@ -5,7 +5,7 @@ import {dirname, join} from 'node:path'
 
 import {onTestFinished} from 'vitest'
 
-import {root} from './paths.js'
+import {root} from './paths.ts'
 
 /** Creates a directory with the given files and rmqctl's packages, for the duration of a test. */
 export function createProject(files: Record<string, string>) {

@@ -3,8 +3,8 @@ import {randomUUID} from 'node:crypto'
 import {setTimeout} from 'node:timers/promises'
 import {promisify} from 'node:util'
 
-import {requireProgram} from './programs.js'
-import {assertNoSecrets} from './secret_scan.js'
+import {requireProgram} from './programs.ts'
+import {assertNoSecrets} from './secret_scan.ts'
 
 const execFileAsync = promisify(execFile)
 

@@ -1,8 +1,8 @@
 import {expect, it} from 'vitest'
-import {dryRunMessage} from './base_commands.js'
+import {dryRunMessage} from './base_commands.ts'
 
-import {management, mockOverview, mockWhoami, notFound, origin, specialChars} from './management.js'
-import {run} from './run.js'
+import {management, mockOverview, mockWhoami, notFound, origin, specialChars} from './management.ts'
+import {run} from './run.ts'
 
 const getVhost = (vhost = 'orders') =>
   management().get(`/api/vhosts/${vhost}`).query({columns: 'metadata,description,tags', disable_stats: 'true'})

@@ -1,4 +1,4 @@
-import type {Snapshot} from '../../src/operations/snapshot/snapshot.js'
+import type {Snapshot} from '../../src/operations/snapshot/snapshot.ts'
 
 export const emptySnapshot: Snapshot = {
   version: '4.3.6',

@@ -2,8 +2,8 @@ import {spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {chmodSync, mkdtempSync, symlinkSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
-import {program} from './paths.js'
-import {runInSharedProcess} from './persistent_process.js'
+import {program} from './paths.ts'
+import {runInSharedProcess} from './persistent_process.ts'
 
 /** The arguments, stdin and environment that the program of `--via` received. */
 export interface RecordedInvocation {

@@ -3,10 +3,10 @@ import {copyFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {promisify} from 'node:util'
 
-import {installCondaPackages} from './broker/conda.js'
-import {detectMachine, runProgram} from './broker/machine.js'
-import {root} from './paths.js'
-import {requireProgram} from './programs.js'
+import {installCondaPackages} from './broker/conda.ts'
+import {detectMachine, runProgram} from './broker/machine.ts'
+import {root} from './paths.ts'
+import {requireProgram} from './programs.ts'
 
 const machine = detectMachine()
 
@@ -46,7 +46,7 @@ export class Wine {
     this.#addProcessPrng()
   }
 
-  /** Wine 8 lacks `ProcessPrng`, which rolldown and esbuild import. This links a DLL that forwards it to its predecessor. */
+  /** Wine 8 lacks `ProcessPrng`, which rolldown imports. This links a DLL that forwards it to its predecessor. */
   #addProcessPrng(): void {
     const cwd = join(this.drive, 'windows/system32')
     writeFileSync(join(cwd, 'prng.def'), 'EXPORTS\nProcessPrng = advapi32.SystemFunction036\n')

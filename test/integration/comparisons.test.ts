@@ -1,7 +1,7 @@
 import amqp, {type ChannelModel} from 'amqplib'
 import {afterAll, beforeAll, describe} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.ts'
 import {
   compareChanges,
   compareOutcomes,
@@ -9,9 +9,9 @@ import {
   type ParityCase,
   sortJsonKeys,
   stripUsage,
-} from '../helpers/live/compare.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {broker} from '../helpers/live/shared_broker.js'
+} from '../helpers/live/compare.ts'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
 
 // A sample of test/parity/, limited to output that is the same in all supported versions.
 

@@ -1,9 +1,9 @@
 import {afterAll, beforeAll, expect, it} from 'vitest'
 
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {runProcess} from '../helpers/process.js'
-import {writeTemporaryFile} from '../helpers/stub_broker.js'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {runProcess} from '../helpers/process.ts'
+import {writeTemporaryFile} from '../helpers/stub_broker.ts'
 
 const vhosts = ['json-files-1', 'json-files-2'] as const
 

@@ -1,8 +1,8 @@
 import amqp from 'amqplib'
 import {beforeAll, expect, it} from 'vitest'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
 
 // Some endpoints respond with 500 to a user without the monitoring tag.
 

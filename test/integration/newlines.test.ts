@@ -1,8 +1,8 @@
 import {afterEach, describe, expect, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {runRmqctl} from '../helpers/live/tools.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {runRmqctl} from '../helpers/live/tools.ts'
 
 const vhost = 'line feeds'
 const inVhost = `/vhosts/${encodeURIComponent(vhost)}`

@@ -2,11 +2,11 @@ import {once} from 'node:events'
 
 import {afterAll, beforeAll, describe, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {fillQueue} from '../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {fillQueue} from '../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.ts'
 
 const vhost = 'await'
 

@@ -1,11 +1,11 @@
 /** What rmqctl reports if the broker refuses a change, or skips it silently. */
 
 import {afterAll, afterEach, beforeAll, beforeEach, describe, expect, it} from 'vitest'
-import {callApi} from '../helpers/broker/api.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const vhost = 'refusals'
 const user = 'refusals-user'

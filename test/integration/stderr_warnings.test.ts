@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {readCommands} from '../../scripts/manifest.js'
+import {readCommands} from '../../scripts/manifest.ts'
 
-import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, createToolLink, runRmqctl, runRmqctlInNewProcess} from '../helpers/live/tools.js'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {asRmqctl, createToolLink, runRmqctl, runRmqctlInNewProcess} from '../helpers/live/tools.ts'
 
 const commands = readCommands()
 

@@ -1,7 +1,7 @@
 import {expect, it} from 'vitest'
-import {callApi} from '../helpers/broker/api.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 it.runIf(isVersionAtLeast('4.3'))("denies the deprecated features that RabbitMQ's own 4.3 denies", async () => {
   const features: {name: string; state: string}[] = (await callApi(broker, 'GET', '/deprecated-features')).body

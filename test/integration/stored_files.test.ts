@@ -3,12 +3,12 @@ import {join} from 'node:path'
 
 import {afterEach, beforeEach, describe, expect, inject, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {createVhost, getExportedUser, sendRequest} from '../helpers/live/requests.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
-import {locateSample, readSample} from '../helpers/stored_samples.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {createVhost, getExportedUser, sendRequest} from '../helpers/live/requests.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
+import {locateSample, readSample} from '../helpers/stored_samples.ts'
 
 // Not `s3cret`: other files run `report`, which prints the URI, and the harness would take that for a leak.
 const uriPassword = 'private-link'

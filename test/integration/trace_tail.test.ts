@@ -2,10 +2,10 @@ import {once} from 'node:events'
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {drainQueue} from '../helpers/live/queue_messages.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {drainQueue} from '../helpers/live/queue_messages.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.ts'
 
 const vhost = 'tail/ä "1"'
 const v = encodeURIComponent(vhost)

@@ -1,12 +1,12 @@
 import amqp, {type GetMessage} from 'amqplib'
 import {afterAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {writeDefinitionsFile} from '../helpers/definitions_file.js'
-import {drainQueue, fillQueue, fillQueueByExchange, rejectAll} from '../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {writeDefinitionsFile} from '../helpers/definitions_file.ts'
+import {drainQueue, fillQueue, fillQueueByExchange, rejectAll} from '../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
 
 const vhost = 'transfers/1'
 const v = encodeURIComponent(vhost)

@@ -1,6 +1,6 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.ts'
 import {
   createAccessFixture,
   jsonArgs,
@@ -10,11 +10,11 @@ import {
   user,
   vhost,
   vhostArgs,
-} from '../helpers/live/access_fixture.js'
-import {compareChanges, compareOutcomes, invalidJsonDifference, type ParityCase} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+} from '../helpers/live/access_fixture.ts'
+import {compareChanges, compareOutcomes, invalidJsonDifference, type ParityCase} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {runRabbitmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const version = inject('version')
 const isOld = version === '3.10.8'

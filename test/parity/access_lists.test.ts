@@ -1,11 +1,11 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {createAccessFixture, unknownUser, unknownVhost, user, vhost, vhostArgs} from '../helpers/live/access_fixture.js'
-import {canPrintListsAsCsv, compareOutcomes, compareRows, type ParityCase} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {createAccessFixture, unknownUser, unknownVhost, user, vhost, vhostArgs} from '../helpers/live/access_fixture.ts'
+import {canPrintListsAsCsv, compareOutcomes, compareRows, type ParityCase} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const {create, clear} = createAccessFixture(broker)
 const bare = 'acc_bare'

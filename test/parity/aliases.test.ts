@@ -3,8 +3,8 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {afterAll, describe} from 'vitest'
-import {compareOutcomes, type KnownDifference} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
+import {compareOutcomes, type KnownDifference} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
 
 // The RabbitMQ CLI tools may run in a chroot, which has this directory too.
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-aliases-'))

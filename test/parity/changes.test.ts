@@ -2,12 +2,12 @@ import {createHash} from 'node:crypto'
 
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {compareChanges, compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {clearState, namePrefix, snapshotState} from '../helpers/live/state.js'
-import {runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {compareChanges, compareOutcomes, type ParityCase} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {clearState, namePrefix, snapshotState} from '../helpers/live/state.ts'
+import {runRabbitmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const isOld = inject('version') === '3.10.8'
 

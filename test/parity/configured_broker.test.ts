@@ -1,13 +1,13 @@
 /** Refusals that depend on rabbitmq.conf, so each group needs a separate broker. */
 
 import {afterAll, describe, expect, it} from 'vitest'
-import {callApi} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.ts'
 
-import type {Broker} from '../helpers/broker/index.js'
-import {compareOnce, formatTitle, type KnownDifference, type ParityCase} from '../helpers/live/compare.js'
-import {startNode} from '../helpers/live/dedicated_brokers.js'
-import {exportWithRabbitmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import type {Broker} from '../helpers/broker/index.ts'
+import {compareOnce, formatTitle, type KnownDifference, type ParityCase} from '../helpers/live/compare.ts'
+import {startNode} from '../helpers/live/dedicated_brokers.ts'
+import {exportWithRabbitmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const hasVhostMax = isVersionAtLeast('3.11.14')
 const validator = 'credential_validator.validation_backend = rabbit_credential_validator'

@@ -4,10 +4,10 @@ import type {Socket} from 'node:net'
 import amqp, {type ChannelModel} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it, onTestFinished} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {startBroker} from '../helpers/broker/index.js'
-import {openStreamConnection, waitForBroker, waitForNoConnections} from '../helpers/live/clients.js'
-import {compareChanges, compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {startBroker} from '../helpers/broker/index.ts'
+import {openStreamConnection, waitForBroker, waitForNoConnections} from '../helpers/live/clients.ts'
+import {compareChanges, compareOutcomes, type ParityCase} from '../helpers/live/compare.ts'
 import {
   asRmqctl,
   normalizeStderr,
@@ -15,7 +15,7 @@ import {
   runRabbitmqctl,
   runRmqctl,
   spawnRmqctl,
-} from '../helpers/live/tools.js'
+} from '../helpers/live/tools.ts'
 
 // These tests count all connections of a node. On the shared broker, 3.10.8 sometimes goes on listing an internal connection of an
 // earlier test, even after its virtual host was deleted.
@@ -43,8 +43,10 @@ class Client {
   reason: string | undefined
   /** The name of the connection in the API. */
   readonly name: string
+  readonly #connection: ChannelModel
 
-  private constructor(private readonly connection: ChannelModel) {
+  private constructor(connection: ChannelModel) {
+    this.#connection = connection
     const {stream} = connection.connection as unknown as {stream: Socket}
     this.name = `127.0.0.1:${stream.localPort} -> 127.0.0.1:${broker.amqpPort}`
     connection.on('error', () => {})
@@ -61,20 +63,20 @@ class Client {
   }
 
   /** Also closes those that a failed test has left. */
-  static closeAll = () => Promise.all(Client.#all.splice(0).map(({connection}) => connection.close().catch(() => {})))
+  static closeAll = () => Promise.all(Client.#all.splice(0).map((client) => client.#connection.close().catch(() => {})))
 
   /** Returns `open`, or the reason for closing. The request makes sure that earlier messages of the broker have arrived. */
   async state(): Promise<string | undefined> {
     try {
-      await (await this.connection.createChannel()).close()
+      await (await this.#connection.createChannel()).close()
       return 'open'
     } catch {
-      if (this.reason === undefined) await once(this.connection, 'close')
+      if (this.reason === undefined) await once(this.#connection, 'close')
       return this.reason
     }
   }
 
-  openChannel = () => this.connection.createChannel()
+  openChannel = () => this.#connection.createChannel()
 }
 
 /** Only rabbitmqctl knows the pid of a connection. */

@@ -6,10 +6,10 @@ import {
   type KnownDifference,
   type ParityCase,
   sortJsonKeys,
-} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {createToolLink, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const version = inject('version')
 const tool = 'rabbitmq-diagnostics'

@@ -2,9 +2,9 @@
 
 import {afterAll, beforeAll, describe, inject} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {compareOutcomes, compareRows, csvListDifference} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {compareOutcomes, compareRows, csvListDifference} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
 
 const isOld = inject('version') === '3.10.8'
 

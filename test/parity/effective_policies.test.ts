@@ -1,13 +1,13 @@
 import {isDeepStrictEqual} from 'node:util'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-import {compilePcre} from '../../src/lib/erlang/pcre.js'
+import {compilePcre} from '../../src/lib/erlang/pcre.ts'
 
-import {resolveEffectivePolicy} from '../../src/model/effective_policy.js'
-import type {NamedPolicy} from '../../src/model/policy.js'
-import {callApi} from '../helpers/broker/api.js'
-import {waitForBroker} from '../helpers/live/clients.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {runRabbitmqctl} from '../helpers/live/tools.js'
+import {resolveEffectivePolicy} from '../../src/model/effective_policy.ts'
+import type {NamedPolicy} from '../../src/model/policy.ts'
+import {callApi} from '../helpers/broker/api.ts'
+import {waitForBroker} from '../helpers/live/clients.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {runRabbitmqctl} from '../helpers/live/tools.ts'
 
 const isOld = inject('version') === '3.10.8'
 

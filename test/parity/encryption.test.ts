@@ -6,11 +6,11 @@ import {promisify, stripVTControlCharacters} from 'node:util'
 
 import {afterAll, describe, expect, inject, it} from 'vitest'
 
-import {parseTerm} from '../../src/lib/erlang/parse.js'
-import type {Atom} from '../../src/lib/erlang/term.js'
-import type {CommandOutcome} from '../helpers/broker/index.js'
-import {compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
+import {parseTerm} from '../../src/lib/erlang/parse.ts'
+import type {Atom} from '../../src/lib/erlang/term.ts'
+import type {CommandOutcome} from '../helpers/broker/index.ts'
+import {compareOutcomes, type ParityCase} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
 import {
   createToolLink,
   normalizeKeyOrder,
@@ -18,9 +18,9 @@ import {
   recordDifference,
   runRabbitmqctl,
   runRmqctl,
-} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
-import {mainBundle} from '../helpers/paths.js'
+} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
+import {mainBundle} from '../helpers/paths.ts'
 
 const version = inject('version')
 const isOld = version === '3.10.8'

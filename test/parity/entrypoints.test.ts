@@ -1,11 +1,11 @@
 import {join} from 'node:path'
 import {afterAll, beforeAll, expect, inject, it} from 'vitest'
 
-import type {Broker, Cluster} from '../helpers/broker/index.js'
-import {compareOnce, sortJsonKeys} from '../helpers/live/compare.js'
-import {startNodes} from '../helpers/live/dedicated_brokers.js'
-import {findRunningPid} from '../helpers/live/node_control.js'
-import {runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
+import type {Broker, Cluster} from '../helpers/broker/index.ts'
+import {compareOnce, sortJsonKeys} from '../helpers/live/compare.ts'
+import {startNodes} from '../helpers/live/dedicated_brokers.ts'
+import {findRunningPid} from '../helpers/live/node_control.ts'
+import {runRabbitmqctl, runRmqctl} from '../helpers/live/tools.ts'
 
 let cluster: Cluster
 let broker: Broker

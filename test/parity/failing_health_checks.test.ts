@@ -2,14 +2,14 @@ import {copyFileSync, rmSync, writeFileSync} from 'node:fs'
 
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
-import {findFreePorts} from '../helpers/broker/ports.js'
-import {CertificateAuthority} from '../helpers/certificates.js'
-import {waitForBroker} from '../helpers/live/clients.js'
-import {compareOn, compareOnce, type ParityCase, sortJsonKeys} from '../helpers/live/compare.js'
-import {createToolLink, recordDifference, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {type StartedBroker, startBroker} from '../helpers/broker/index.ts'
+import {findFreePorts} from '../helpers/broker/ports.ts'
+import {CertificateAuthority} from '../helpers/certificates.ts'
+import {waitForBroker} from '../helpers/live/clients.ts'
+import {compareOn, compareOnce, type ParityCase, sortJsonKeys} from '../helpers/live/compare.ts'
+import {createToolLink, recordDifference, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const version = inject('version')
 const isOld = version === '3.10.8'

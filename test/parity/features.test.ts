@@ -1,9 +1,9 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
-import {compareOutcomes, compareRows} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {type StartedBroker, startBroker} from '../helpers/broker/index.ts'
+import {compareOutcomes, compareRows} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
 import {
   createToolLink,
   diffRows,
@@ -13,8 +13,8 @@ import {
   runRabbitmqctl,
   runRmqctl,
   toSortedRows,
-} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const version = inject('version')
 /** 3.13 also added the options for experimental flags. */

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.ts'
 import {
   canPrintListsAsCsv,
   compareOutcomes,
@@ -8,10 +8,10 @@ import {
   type ParityCase,
   sortJsonKeys,
   stripUsage,
-} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {createToolLink, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {createToolLink, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const [diagnostics, streams, queues, upgrade, plugins] = [
   'rabbitmq-diagnostics',

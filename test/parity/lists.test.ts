@@ -3,13 +3,13 @@ import {stripVTControlCharacters} from 'node:util'
 import type {ChannelModel} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import type {BrokerVersion} from '../helpers/broker/versions.js'
-import {canPrintListsAsCsv, compareRows, compareRowsOn} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {buildTopology, removeTopology, specialVhost} from '../helpers/live/topology.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import {callApi} from '../helpers/broker/api.ts'
+import type {BrokerVersion} from '../helpers/broker/versions.ts'
+import {canPrintListsAsCsv, compareRows, compareRowsOn} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {buildTopology, removeTopology, specialVhost} from '../helpers/live/topology.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const version = inject('version')
 const isOld = version.startsWith('3.')

@@ -1,10 +1,10 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-import {callApi} from '../helpers/broker/api.js'
-import {waitForBroker} from '../helpers/live/clients.js'
-import {canPrintListsAsCsv, compareRows, type ParityCase} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {waitForBroker} from '../helpers/live/clients.ts'
+import {canPrintListsAsCsv, compareRows, type ParityCase} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {createToolLink, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const isOld = inject('version') === '3.10.8'
 

@@ -1,10 +1,10 @@
 import {afterEach, beforeEach, describe, expect, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {diffRows, noDifference, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
-import {generateAdversarialNames} from '../helpers/names.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {diffRows, noDifference, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
+import {generateAdversarialNames} from '../helpers/names.ts'
 
 const vhost = 'names ä/b'
 const segment = encodeURIComponent(vhost)

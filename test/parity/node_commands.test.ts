@@ -4,11 +4,11 @@ import {join} from 'node:path'
 
 import {afterAll, describe} from 'vitest'
 
-import {availableCommands} from '../helpers/live/catalogue.js'
-import {compareOutcomes, type KnownDifference} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {normalizeInfoKeyOrder} from '../helpers/live/tools.js'
-import {listInvalidCases, nodeCommands, splitArgs} from '../helpers/node_commands.js'
+import {availableCommands} from '../helpers/live/catalogue.ts'
+import {compareOutcomes, type KnownDifference} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {normalizeInfoKeyOrder} from '../helpers/live/tools.ts'
+import {listInvalidCases, nodeCommands, splitArgs} from '../helpers/node_commands.ts'
 
 // rabbitmqctl has the commands of enabled plugins only, and this broker has few.
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-plugins-'))

@@ -1,19 +1,19 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {type StartedBroker, startBroker} from '../helpers/broker/index.ts'
 import {
   compareChanges,
   compareOutcomes,
   compareRows,
   invalidJsonDifference,
   type ParityCase,
-} from '../helpers/live/compare.js'
-import {emptyVhost} from '../helpers/live/empty_vhost.js'
-import {createVhost} from '../helpers/live/requests.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {exportWithRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+} from '../helpers/live/compare.ts'
+import {emptyVhost} from '../helpers/live/empty_vhost.ts'
+import {createVhost} from '../helpers/live/requests.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {exportWithRabbitmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const version = inject('version')
 const isOld = version === '3.10.8'

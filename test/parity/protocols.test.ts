@@ -3,20 +3,20 @@ import {connect as connectTcp, type Socket} from 'node:net'
 
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {startBroker} from '../helpers/broker/index.js'
-import {findFreePorts} from '../helpers/broker/ports.js'
-import {waitForBroker} from '../helpers/live/clients.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {startBroker} from '../helpers/broker/index.ts'
+import {findFreePorts} from '../helpers/broker/ports.ts'
+import {waitForBroker} from '../helpers/live/clients.ts'
 import {
   canPrintListsAsCsv,
   compareOutcomes,
   compareRows,
   omitListColumns,
   type ParityCase,
-} from '../helpers/live/compare.js'
-import {encodeMqttConnect} from '../helpers/live/mqtt_client.js'
-import {runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+} from '../helpers/live/compare.ts'
+import {encodeMqttConnect} from '../helpers/live/mqtt_client.ts'
+import {runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const version = inject('version')
 const isOld = version === '3.10.8'

@@ -4,11 +4,11 @@ import {join} from 'node:path'
 import amqp from 'amqplib'
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {skipRedundantPrepare} from '../helpers/live/compare.js'
-import {emptyVhost} from '../helpers/live/empty_vhost.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {omitUndefinedQueueTypes} from '../helpers/live/state.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {skipRedundantPrepare} from '../helpers/live/compare.ts'
+import {emptyVhost} from '../helpers/live/empty_vhost.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {omitUndefinedQueueTypes} from '../helpers/live/state.ts'
 import {
   expectSame,
   formatTitle,
@@ -16,7 +16,7 @@ import {
   runRabbitmqadmin,
   runRmqctlAsRabbitmqadmin,
   workDirectory,
-} from './rabbitmqadmin_script.js'
+} from './rabbitmqadmin_script.ts'
 
 /** 4.0 and 4.3 cannot say what is wrong in a virtual host whose name has non-ASCII characters, nor export it. */
 const vhost = 'adm-a/b"c"'

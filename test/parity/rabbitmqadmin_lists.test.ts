@@ -1,18 +1,18 @@
 import {afterAll, beforeAll, describe, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {openClients} from '../helpers/live/clients.js'
-import {pollComparison} from '../helpers/live/compare.js'
-import {emptyVhost} from '../helpers/live/empty_vhost.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {openClients} from '../helpers/live/clients.ts'
+import {pollComparison} from '../helpers/live/compare.ts'
+import {emptyVhost} from '../helpers/live/empty_vhost.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 import {
   compareOutcomes,
   expectSame,
   type RabbitmqadminCase,
   runRabbitmqadmin,
   runRmqctlAsRabbitmqadmin,
-} from './rabbitmqadmin_script.js'
+} from './rabbitmqadmin_script.ts'
 
 /** rabbitmqadmin does not find a virtual host with a space in its name. */
 const vhost = 'adm-ä/b"c"'

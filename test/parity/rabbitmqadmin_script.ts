@@ -6,10 +6,10 @@ import {join} from 'node:path'
 
 import {expect, inject, it} from 'vitest'
 
-import {type Broker, type CommandOutcome, startBroker} from '../helpers/broker/index.js'
-import type {BrokerVersion} from '../helpers/broker/versions.js'
-import {pollComparison} from '../helpers/live/compare.js'
-import {createToolLink, recordComparison, recordDifference, runRmqctl} from '../helpers/live/tools.js'
+import {type Broker, type CommandOutcome, startBroker} from '../helpers/broker/index.ts'
+import type {BrokerVersion} from '../helpers/broker/versions.ts'
+import {pollComparison} from '../helpers/live/compare.ts'
+import {createToolLink, recordComparison, recordDifference, runRmqctl} from '../helpers/live/tools.ts'
 
 /** A temporary directory for these tests, initially empty. */
 export const workDirectory = mkdtempSync(join(tmpdir(), 'rmqctl-rabbitmqadmin-'))

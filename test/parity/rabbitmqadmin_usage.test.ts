@@ -3,14 +3,14 @@ import {mkdirSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 
 import {describe, expect, it} from 'vitest'
-import {broker} from '../helpers/live/shared_broker.js'
+import {broker} from '../helpers/live/shared_broker.ts'
 import {
   compareOutcomes,
   type RabbitmqadminCase,
   runRabbitmqadmin,
   runRmqctlAsRabbitmqadmin,
   workDirectory,
-} from './rabbitmqadmin_script.js'
+} from './rabbitmqadmin_script.ts'
 
 const {managementPort: port} = broker
 

@@ -2,10 +2,10 @@ import {stripVTControlCharacters} from 'node:util'
 
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {compareOutcomes, pollComparison} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {compareOutcomes, pollComparison} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {asRmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.ts'
 
 const version = inject('version')
 const vhost = 'report ä/b "c"'

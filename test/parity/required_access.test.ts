@@ -1,10 +1,10 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
-import {readCommands} from '../../scripts/manifest.js'
-import {callApi} from '../helpers/broker/api.js'
-import {createVhost} from '../helpers/live/requests.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import {readCommands} from '../../scripts/manifest.ts'
+import {callApi} from '../helpers/broker/api.ts'
+import {createVhost} from '../helpers/live/requests.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {createToolLink, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 // The tests check that the permissions in each command's help are sufficient, and that less is not.
 

@@ -1,12 +1,12 @@
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import type {CommandOutcome} from '../helpers/broker/index.js'
-import {waitForBroker} from '../helpers/live/clients.js'
-import {compareChanges, compareOn, compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {normalizeStderr, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {callApi} from '../helpers/broker/api.ts'
+import type {CommandOutcome} from '../helpers/broker/index.ts'
+import {waitForBroker} from '../helpers/live/clients.ts'
+import {compareChanges, compareOn, compareOutcomes, type ParityCase} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {normalizeStderr, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.ts'
 
 const isOld = inject('version').startsWith('3.')
 const json = ['--formatter', 'json']

@@ -1,15 +1,15 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {closeAllConnections, openClients, openDirectConnections, openStreamConnection} from '../helpers/live/clients.js'
+import {closeAllConnections, openClients, openDirectConnections, openStreamConnection} from '../helpers/live/clients.ts'
 import {
   canPrintListsAsCsv,
   compareOutcomes,
   compareRows,
   compareRowsOn,
   omitListColumns,
-} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {recordDifference, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.js'
+} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {recordDifference, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.ts'
 
 const isOld = inject('version').startsWith('3.')
 

@@ -1,12 +1,12 @@
 import {afterAll, beforeAll, describe, expect, inject, it, onTestFinished} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {waitForBroker} from '../helpers/live/clients.js'
-import {compareOutcomes, compareRows, type ParityCase, pollComparison, stripUsage} from '../helpers/live/compare.js'
-import {emptyVhost} from '../helpers/live/empty_vhost.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {waitForBroker} from '../helpers/live/clients.ts'
+import {compareOutcomes, compareRows, type ParityCase, pollComparison, stripUsage} from '../helpers/live/compare.ts'
+import {emptyVhost} from '../helpers/live/empty_vhost.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {asRmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const isOld = inject('version') === '3.10.8'
 /** `shovel_status` of 4.1.3 omits all shovels. */

@@ -1,8 +1,8 @@
 import {describe, expect, inject, it} from 'vitest'
 
-import {compareOnce, formatTitle, type ParityCase} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {runRmqctl} from '../helpers/live/tools.js'
+import {compareOnce, formatTitle, type ParityCase} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {runRmqctl} from '../helpers/live/tools.ts'
 
 describe('reset_stats_db', () => {
   const cases: ParityCase[] = [

@@ -2,19 +2,19 @@ import {stripVTControlCharacters} from 'node:util'
 
 import {beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {startBroker} from '../helpers/broker/index.js'
-import {closeAllConnections, waitForBroker} from '../helpers/live/clients.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {startBroker} from '../helpers/broker/index.ts'
+import {closeAllConnections, waitForBroker} from '../helpers/live/clients.ts'
 import {
   compareOutcomes,
   joinStringLists,
   type KnownDifference,
   type ParityCase,
   pollComparison,
-} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {createToolLink, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {createToolLink, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const version = inject('version')
 const isOld = version === '3.10.8'

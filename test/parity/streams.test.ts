@@ -1,7 +1,7 @@
 import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {closeAllConnections, waitForBroker} from '../helpers/live/clients.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {closeAllConnections, waitForBroker} from '../helpers/live/clients.ts'
 import {
   compareChanges,
   compareOutcomes,
@@ -9,11 +9,11 @@ import {
   omitListColumns,
   type ParityCase,
   stripUsage,
-} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {StreamClient} from '../helpers/live/stream_client.js'
-import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {StreamClient} from '../helpers/live/stream_client.ts'
+import {createToolLink, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const isOld = inject('version') === '3.10.8'
 

@@ -1,13 +1,13 @@
 import amqp, {type ChannelModel, type ConfirmChannel} from 'amqplib'
 import {afterAll, beforeAll, beforeEach, describe, expect, inject, it, onTestFinished, vi} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {compareChanges, compareOutcomes, invalidJsonDifference, type ParityCase} from '../helpers/live/compare.js'
-import {emptyVhost} from '../helpers/live/empty_vhost.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, exportWithRabbitmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {compareChanges, compareOutcomes, invalidJsonDifference, type ParityCase} from '../helpers/live/compare.ts'
+import {emptyVhost} from '../helpers/live/empty_vhost.ts'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {asRmqctl, exportWithRabbitmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const isOld = inject('version') === '3.10.8'
 

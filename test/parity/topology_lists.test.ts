@@ -1,10 +1,10 @@
 import type {ChannelModel} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {canPrintListsAsCsv, compareOutcomes, compareRows, compareRowsOn} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {buildRouting, removeRouting, routingVhosts} from '../helpers/live/topology.js'
+import {canPrintListsAsCsv, compareOutcomes, compareRows, compareRowsOn} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {buildRouting, removeRouting, routingVhosts} from '../helpers/live/topology.ts'
 
 let connections: ChannelModel[] = []
 

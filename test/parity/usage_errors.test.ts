@@ -1,11 +1,11 @@
 import {describe, inject} from 'vitest'
-import {readCommands} from '../../scripts/manifest.js'
-import type {CatalogueCommand} from '../../scripts/parity_page.js'
-import type {ManifestEntry} from '../../src/cli/parser/manifest_entry.js'
-import type {BrokerVersion} from '../helpers/broker/versions.js'
-import {availableCommands} from '../helpers/live/catalogue.js'
-import {compareOutcomes, type ParityCase, stripUsage} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
+import {readCommands} from '../../scripts/manifest.ts'
+import type {CatalogueCommand} from '../../scripts/parity_page.ts'
+import type {ManifestEntry} from '../../src/cli/parser/manifest_entry.ts'
+import type {BrokerVersion} from '../helpers/broker/versions.ts'
+import {availableCommands} from '../helpers/live/catalogue.ts'
+import {compareOutcomes, type ParityCase, stripUsage} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
 
 const brokerVersion = inject('version')
 

@@ -1,10 +1,10 @@
 import {expect, it} from 'vitest'
-import {listQueueProblems} from '../../src/operations/definitions/kinds/arguments.js'
-import {policySettings, queueArguments} from '../../src/operations/definitions/kinds/known_settings.js'
-import {findSchemaViolations} from '../../src/operations/definitions/load/schema.js'
-import {callApi} from '../helpers/broker/api.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import {listQueueProblems} from '../../src/operations/definitions/kinds/arguments.ts'
+import {policySettings, queueArguments} from '../../src/operations/definitions/kinds/known_settings.ts'
+import {findSchemaViolations} from '../../src/operations/definitions/load/schema.ts'
+import {callApi} from '../helpers/broker/api.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const values = [-1, 0, 1, 255, 256, 3_000_000_001, 1.5, '', '5', 'x', '7D', '7d', '0D', true, null, [], 'lazy', 'all']
 

@@ -6,11 +6,11 @@ import {promisify} from 'node:util'
 
 import * as amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-import {shellJoin} from '../../src/lib/shell_quote.js'
-import {callApi} from '../helpers/broker/api.js'
-import {startBroker} from '../helpers/broker/index.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {createToolLink, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.js'
+import {shellJoin} from '../../src/lib/shell_quote.ts'
+import {callApi} from '../helpers/broker/api.ts'
+import {startBroker} from '../helpers/broker/index.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {createToolLink, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-way-'))
 const log = join(directory, 'log')

@@ -1,4 +1,4 @@
-import type {Case} from '../compatibility/cases.js'
+import type {Case} from '../compatibility/cases.ts'
 
 const tenLines = {
   permissions: [{vhost: '{vhost}', user: 'worker', configure: '', write: '^events$', read: '^new$'}],

@@ -1,13 +1,13 @@
 import {beforeAll, describe, expect, inject, it} from 'vitest'
-import {type Case, cases} from '../compatibility/cases.js'
-import {type Fixture, sharedVhost, startFixture} from '../compatibility/fixture.js'
-import {type Command, listApiCommands, prepareCase, useScratchVhost} from '../compatibility/prepare.js'
-import {meetsMinVersion} from '../helpers/broker/versions.js'
-import {type Cost, measureCost} from '../helpers/counting_proxy.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {scaleCases} from './cases.js'
-import {exceptions, type Growth} from './growth.js'
-import {addNeighbours, addTenants} from './unrelated.js'
+import {type Case, cases} from '../compatibility/cases.ts'
+import {type Fixture, sharedVhost, startFixture} from '../compatibility/fixture.ts'
+import {type Command, listApiCommands, prepareCase, useScratchVhost} from '../compatibility/prepare.ts'
+import {meetsMinVersion} from '../helpers/broker/versions.ts'
+import {type Cost, measureCost} from '../helpers/counting_proxy.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {scaleCases} from './cases.ts'
+import {exceptions, type Growth} from './growth.ts'
+import {addNeighbours, addTenants} from './unrelated.ts'
 
 const state = {name: 'healthy', version: inject('version')}
 const commands = await listApiCommands()

@@ -1,10 +1,10 @@
 import {beforeAll, expect, it} from 'vitest'
-import type {Broker} from '../helpers/broker/index.js'
-import {measureRoundTrips} from '../helpers/counting_proxy.js'
-import {startNodes} from '../helpers/live/dedicated_brokers.js'
-import {withInstantShovels} from '../helpers/live/proxy.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import type {Broker} from '../helpers/broker/index.ts'
+import {measureRoundTrips} from '../helpers/counting_proxy.ts'
+import {startNodes} from '../helpers/live/dedicated_brokers.ts'
+import {withInstantShovels} from '../helpers/live/proxy.ts'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
 
 let broker: Broker
 beforeAll(async () => {

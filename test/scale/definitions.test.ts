@@ -1,12 +1,12 @@
 import {beforeAll, expect, it} from 'vitest'
-import type {Broker} from '../helpers/broker/index.js'
-import {meetsMinVersion} from '../helpers/broker/versions.js'
-import {measureCost, measureRoundTrips} from '../helpers/counting_proxy.js'
-import {writeDefinitionsFile} from '../helpers/definitions_file.js'
-import {startNodes} from '../helpers/live/dedicated_brokers.js'
-import {sendRequest} from '../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {addNeighbours, addTenants} from './unrelated.js'
+import type {Broker} from '../helpers/broker/index.ts'
+import {meetsMinVersion} from '../helpers/broker/versions.ts'
+import {measureCost, measureRoundTrips} from '../helpers/counting_proxy.ts'
+import {writeDefinitionsFile} from '../helpers/definitions_file.ts'
+import {startNodes} from '../helpers/live/dedicated_brokers.ts'
+import {sendRequest} from '../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {addNeighbours, addTenants} from './unrelated.ts'
 
 let broker: Broker
 beforeAll(async () => {

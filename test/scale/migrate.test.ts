@@ -1,10 +1,10 @@
 import {expect, it, onTestFinished} from 'vitest'
-import type {Broker} from '../helpers/broker/index.js'
-import {measureCost} from '../helpers/counting_proxy.js'
-import {blue, green, useClusters} from '../helpers/live/migration_clusters.js'
-import {sendRequest} from '../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {addTenants} from './unrelated.js'
+import type {Broker} from '../helpers/broker/index.ts'
+import {measureCost} from '../helpers/counting_proxy.ts'
+import {blue, green, useClusters} from '../helpers/live/migration_clusters.ts'
+import {sendRequest} from '../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {addTenants} from './unrelated.ts'
 
 useClusters()
 

@@ -1,10 +1,10 @@
 import {describe, expect, it} from 'vitest'
-import {measureRoundTrips} from '../helpers/counting_proxy.js'
-import {withInstantShovels} from '../helpers/live/proxy.js'
-import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {measureRoundTrips} from '../helpers/counting_proxy.ts'
+import {withInstantShovels} from '../helpers/live/proxy.ts'
+import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
 
 /** Runs a command that returns `count` dead letters from `dead` to `jobs`, which has no lasting exchange yet. */
 async function measure(vhost: string, count: number, args: string[]) {

@@ -1,10 +1,10 @@
 import {beforeAll, describe, expect, inject, it, vi} from 'vitest'
-import {readCommands} from '../../scripts/manifest.js'
-import {consume, type Fixture, startFixture} from '../compatibility/fixture.js'
-import {meetsMinVersion} from '../helpers/broker/versions.js'
-import {measureRoundTrips} from '../helpers/counting_proxy.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {readCommands} from '../../scripts/manifest.ts'
+import {consume, type Fixture, startFixture} from '../compatibility/fixture.ts'
+import {meetsMinVersion} from '../helpers/broker/versions.ts'
+import {measureRoundTrips} from '../helpers/counting_proxy.ts'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
 
 const version = inject('version')
 const tenants = ['ä/%2F', ...Array.from({length: 14}, (_, index) => `tenant${index}`)]

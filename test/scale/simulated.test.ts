@@ -1,8 +1,8 @@
 import {execFile} from 'node:child_process'
 import {promisify} from 'node:util'
 import {beforeAll, describe, expect, it} from 'vitest'
-import {program} from '../helpers/paths.js'
-import {hugeSize, startSimulatedBroker} from './simulated_broker.js'
+import {program} from '../helpers/paths.ts'
+import {hugeSize, startSimulatedBroker} from './simulated_broker.ts'
 
 let url: string
 beforeAll(async () => {

@@ -1,7 +1,7 @@
 import {Readable} from 'node:stream'
 import {pipeline} from 'node:stream/promises'
 import {setImmediate} from 'node:timers/promises'
-import {Servers} from '../helpers/servers.js'
+import {Servers} from '../helpers/servers.ts'
 
 type Fields = Record<string, unknown>
 

@@ -1,13 +1,13 @@
 import {beforeAll, describe, expect, it, onTestFinished, vi} from 'vitest'
-import {consume} from '../compatibility/fixture.js'
-import type {Broker} from '../helpers/broker/index.js'
-import {InterceptingProxy} from '../helpers/intercepting_proxy.js'
-import {startNode} from '../helpers/live/dedicated_brokers.js'
-import {type PrintedFinding, runDoctor} from '../helpers/live/doctor.js'
-import {clusterPollOptions} from '../helpers/live/nodes.js'
-import {fillQueue} from '../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {consume} from '../compatibility/fixture.ts'
+import type {Broker} from '../helpers/broker/index.ts'
+import {InterceptingProxy} from '../helpers/intercepting_proxy.ts'
+import {startNode} from '../helpers/live/dedicated_brokers.ts'
+import {type PrintedFinding, runDoctor} from '../helpers/live/doctor.ts'
+import {clusterPollOptions} from '../helpers/live/nodes.ts'
+import {fillQueue} from '../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
 
 const tenants = ['shop', 'web']
 const users = {worker: '', blocked: '', admin: 'administrator', monitor: 'monitoring', auditor: 'monitoring'}

@@ -1,8 +1,8 @@
 import amqp from 'amqplib'
 import {expect, vi} from 'vitest'
-import type {Broker} from '../helpers/broker/index.js'
-import {clusterPollOptions} from '../helpers/live/nodes.js'
-import {sendRequest} from '../helpers/live/requests.js'
+import type {Broker} from '../helpers/broker/index.ts'
+import {clusterPollOptions} from '../helpers/live/nodes.ts'
+import {sendRequest} from '../helpers/live/requests.ts'
 
 /** How many objects of each kind are added. */
 const count = 40

@@ -1,11 +1,11 @@
 import {afterAll, beforeAll, describe, expect, inject, it, vi} from 'vitest'
-import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
-import {InterceptingProxy, passThrough} from '../helpers/intercepting_proxy.js'
-import {clusterPollOptions} from '../helpers/live/nodes.js'
-import {fillQueue} from '../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {asRmqctl, evalErlang, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.ts'
+import {InterceptingProxy, passThrough} from '../helpers/intercepting_proxy.ts'
+import {clusterPollOptions} from '../helpers/live/nodes.ts'
+import {fillQueue} from '../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {asRmqctl, evalErlang, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 /** Before 3.13.1 no request reaches a single queue, so the unresponsive one cannot be told from the others. */
 const canQueryOneQueue = isVersionAtLeast('3.13.1')

@@ -4,10 +4,10 @@ import type {AddressInfo} from 'node:net'
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {clearState, namePrefix} from '../helpers/live/state.js'
-import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {clearState, namePrefix} from '../helpers/live/state.ts'
+import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.ts'
 
 const vhost = `${namePrefix}_hidden`
 const secret = 'hunter2-ä'

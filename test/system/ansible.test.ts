@@ -3,11 +3,11 @@ import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 import {fileURLToPath} from 'node:url'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-import {runPlaybooks, type TaskOutcomes} from '../helpers/ansible.js'
-import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
-import {runOnCliServer, startCliServer} from '../helpers/broker/persistent_cli_server.js'
-import {createToolLink, toSortedRows} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import {runPlaybooks, type TaskOutcomes} from '../helpers/ansible.ts'
+import {type StartedBroker, startBroker} from '../helpers/broker/index.ts'
+import {runOnCliServer, startCliServer} from '../helpers/broker/persistent_cli_server.ts'
+import {createToolLink, toSortedRows} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const tools = ['rabbitmqctl', 'rabbitmq-diagnostics', 'rabbitmq-plugins', 'rabbitmq-upgrade']
 const persistentCliClient = fileURLToPath(new URL('../helpers/broker/persistent_cli_client.js', import.meta.url))

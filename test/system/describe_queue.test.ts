@@ -1,11 +1,11 @@
 import {afterAll, beforeAll, describe, expect, it, vi} from 'vitest'
-import type {StartedBroker} from '../helpers/broker/index.js'
-import {InterceptingProxy} from '../helpers/intercepting_proxy.js'
-import {startNode} from '../helpers/live/dedicated_brokers.js'
-import {fillQueue} from '../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import type {StartedBroker} from '../helpers/broker/index.ts'
+import {InterceptingProxy} from '../helpers/intercepting_proxy.ts'
+import {startNode} from '../helpers/live/dedicated_brokers.ts'
+import {fillQueue} from '../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const vhost = 'shop'
 let broker: StartedBroker

@@ -5,8 +5,8 @@ import {text} from 'node:stream/consumers'
 
 import {expect, it, onTestFinished} from 'vitest'
 
-import {program} from '../helpers/paths.js'
-import {writeTemporaryFile} from '../helpers/stub_broker.js'
+import {program} from '../helpers/paths.ts'
+import {writeTemporaryFile} from '../helpers/stub_broker.ts'
 
 /** Only in its own mount namespace can a process get another /etc/resolv.conf, and only root can create one. */
 const canMount = spawnSync('unshare', ['-m', 'true']).status === 0

@@ -1,8 +1,8 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {startBroker} from '../helpers/broker/index.js'
-import {runRmqctl} from '../helpers/live/tools.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {startBroker} from '../helpers/broker/index.ts'
+import {runRmqctl} from '../helpers/live/tools.ts'
 
 // doctor checks the whole broker, and one test stops its statistics.
 const broker = await startBroker({version: inject('version')})

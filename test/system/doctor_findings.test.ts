@@ -1,13 +1,13 @@
 import {type ChannelModel, connect as connectClient} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {failureScenarios, raiseMemoryAlarm, setUpFailureScenarios} from '../../scripts/demo/failure_scenarios.js'
-import {callApi} from '../helpers/broker/api.js'
-import {waitForBroker} from '../helpers/live/clients.js'
-import {type PrintedFinding, runDoctor, runSuggestion} from '../helpers/live/doctor.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
-import {isVersionAtLeast} from '../helpers/live/version.js'
+import {failureScenarios, raiseMemoryAlarm, setUpFailureScenarios} from '../../scripts/demo/failure_scenarios.ts'
+import {callApi} from '../helpers/broker/api.ts'
+import {waitForBroker} from '../helpers/live/clients.ts'
+import {type PrintedFinding, runDoctor, runSuggestion} from '../helpers/live/doctor.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../helpers/live/version.ts'
 
 const [unhealthy, healthy] = ['troubled ä/b "c"', 'healthy ä/b "c"']
 

@@ -1,9 +1,9 @@
 import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
-import type {StartedBroker} from '../helpers/broker/index.js'
-import {InterceptingProxy, passThrough, respondWith} from '../helpers/intercepting_proxy.js'
-import {startNode} from '../helpers/live/dedicated_brokers.js'
-import {Workstation} from '../helpers/live/routes.js'
-import {ReverseProxies} from '../helpers/reverse_proxies.js'
+import type {StartedBroker} from '../helpers/broker/index.ts'
+import {InterceptingProxy, passThrough, respondWith} from '../helpers/intercepting_proxy.ts'
+import {startNode} from '../helpers/live/dedicated_brokers.ts'
+import {Workstation} from '../helpers/live/routes.ts'
+import {ReverseProxies} from '../helpers/reverse_proxies.ts'
 
 const proxies = new ReverseProxies()
 const header = 'X-Api-Key: s3cret'

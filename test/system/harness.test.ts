@@ -2,11 +2,11 @@ import {createServer} from 'node:net'
 
 import {afterEach, describe, expect, inject, it} from 'vitest'
 
-import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
-import {findFreePorts} from '../helpers/broker/ports.js'
-import {findListeners, findProcesses, isLoopback} from '../helpers/broker/processes.js'
-import {spawnAbandoningProcess, waitForCleanup} from '../helpers/live/cleanup.js'
-import {broker} from '../helpers/live/shared_broker.js'
+import {type StartedBroker, startBroker} from '../helpers/broker/index.ts'
+import {findFreePorts} from '../helpers/broker/ports.ts'
+import {findListeners, findProcesses, isLoopback} from '../helpers/broker/processes.ts'
+import {spawnAbandoningProcess, waitForCleanup} from '../helpers/live/cleanup.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
 
 const version = inject('version')
 const started: StartedBroker[] = []

@@ -1,7 +1,7 @@
 import {beforeAll, expect, it, onTestFinished} from 'vitest'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.ts'
 
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 const env = {RMQCTL_USERNAME: 'monitor', RMQCTL_PASSWORD: 's3cret'}

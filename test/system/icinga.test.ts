@@ -3,13 +3,13 @@ import {join} from 'node:path'
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import type {StartedBroker} from '../helpers/broker/index.js'
-import {startNode} from '../helpers/live/dedicated_brokers.js'
-import {GuideRunner} from '../helpers/live/guide_runner.js'
-import {Icinga} from '../helpers/live/icinga.js'
-import {fillQueue} from '../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../helpers/live/requests.js'
-import {pages, parseCodeBlocks} from '../helpers/pages.js'
+import type {StartedBroker} from '../helpers/broker/index.ts'
+import {startNode} from '../helpers/live/dedicated_brokers.ts'
+import {GuideRunner} from '../helpers/live/guide_runner.ts'
+import {Icinga} from '../helpers/live/icinga.ts'
+import {fillQueue} from '../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../helpers/live/requests.ts'
+import {pages, parseCodeBlocks} from '../helpers/pages.ts'
 
 const page = pages['docs/guides/monitoring.md'] ?? ''
 const icinga = new Icinga()

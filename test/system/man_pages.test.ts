@@ -3,7 +3,7 @@ import {readdirSync} from 'node:fs'
 
 import {describe, expect, it} from 'vitest'
 
-import {root} from '../helpers/paths.js'
+import {root} from '../helpers/paths.ts'
 
 const man = readdirSync(`${root}/dist/man`)
 

@@ -1,9 +1,9 @@
 import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {createToolLink} from '../helpers/live/tools.js'
-import {Terminal} from '../helpers/terminal.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {createToolLink} from '../helpers/live/tools.ts'
+import {Terminal} from '../helpers/terminal.ts'
 
 const vhost = 'narrow_terminal'
 const names = ['ä/b "c"', '日本の注文', 'x\u001b[2J', 'billing.invoices.of.all.countries.in.europe']

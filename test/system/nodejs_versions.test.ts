@@ -5,9 +5,9 @@ import {delimiter, dirname, join} from 'node:path'
 import {promisify} from 'node:util'
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
-import {broker} from '../helpers/live/shared_broker.js'
-import {clearState, namePrefix} from '../helpers/live/state.js'
-import {locateNodejs} from '../helpers/nodejs.js'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {clearState, namePrefix} from '../helpers/live/state.ts'
+import {locateNodejs} from '../helpers/nodejs.ts'
 
 const root = join(import.meta.dirname, '../..')
 const run = promisify(execFile)

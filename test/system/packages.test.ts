@@ -9,13 +9,13 @@ import {text} from 'node:stream/consumers'
 
 import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {copyFreshDebianRoot, inChroot} from '../helpers/broker/chroot.js'
-import {detectMachine} from '../helpers/broker/machine.js'
-import type {Argv} from '../helpers/broker/plan.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {root} from '../helpers/paths.js'
-import {Servers} from '../helpers/servers.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {copyFreshDebianRoot, inChroot} from '../helpers/broker/chroot.ts'
+import {detectMachine} from '../helpers/broker/machine.ts'
+import type {Argv} from '../helpers/broker/plan.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {root} from '../helpers/paths.ts'
+import {Servers} from '../helpers/servers.ts'
 
 const machine = detectMachine()
 const {version} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
@@ -142,7 +142,7 @@ describe('npm run package', () => {
   it('ends with one sentence if Node.js has no licence file', async () => {
     const node = join(directory, 'bare/bin/node')
     cpSync(process.execPath, node)
-    expect(await start([node, '--import', 'tsx', 'scripts/package.ts'], process.env, root).outcome).toMatchObject({
+    expect(await start([node, 'scripts/package.ts'], process.env, root).outcome).toMatchObject({
       exitCode: 1,
       stderr: expect.stringMatching(/^Error: this Node.js has no licence file .*\n$/),
     })

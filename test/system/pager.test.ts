@@ -1,8 +1,8 @@
 import {afterEach, describe, expect, it} from 'vitest'
 
-import {program} from '../helpers/paths.js'
-import {requireProgram} from '../helpers/programs.js'
-import {Terminal} from '../helpers/terminal.js'
+import {program} from '../helpers/paths.ts'
+import {requireProgram} from '../helpers/programs.ts'
+import {Terminal} from '../helpers/terminal.ts'
 
 describe('a help page in less', () => {
   let terminal: Terminal

@@ -1,8 +1,8 @@
 import {describe, it, onTestFinished} from 'vitest'
 
-import {startNode} from '../helpers/live/dedicated_brokers.js'
-import {GuideRunner} from '../helpers/live/guide_runner.js'
-import {pages, parseSteps} from '../helpers/pages.js'
+import {startNode} from '../helpers/live/dedicated_brokers.ts'
+import {GuideRunner} from '../helpers/live/guide_runner.ts'
+import {pages, parseSteps} from '../helpers/pages.ts'
 
 /** Other tests run these pages, on a stock broker, with TLS or on several nodes. */
 const excluded = [

@@ -1,10 +1,10 @@
 import {join} from 'node:path'
 
 import {afterAll, describe, expect, it, vi} from 'vitest'
-import {PersistentCliPool} from '../helpers/broker/persistent_cli.js'
-import {findProcesses} from '../helpers/broker/processes.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {normalizeStderr} from '../helpers/live/tools.js'
+import {PersistentCliPool} from '../helpers/broker/persistent_cli.ts'
+import {findProcesses} from '../helpers/broker/processes.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {normalizeStderr} from '../helpers/live/tools.ts'
 
 const cliPool = new PersistentCliPool()
 afterAll(() => cliPool.close())

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import type {CommandOutcome} from '../helpers/broker/index.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {createToolLink, runRmqctl, runRmqctlInNewProcess} from '../helpers/live/tools.js'
+import type {CommandOutcome} from '../helpers/broker/index.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {createToolLink, runRmqctl, runRmqctlInNewProcess} from '../helpers/live/tools.ts'
 
 const lines: Record<string, string[]> = {
   'a usage error': ['list_users', 'too', 'much'],

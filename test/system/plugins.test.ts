@@ -1,9 +1,9 @@
 import {describe, expect, inject, it} from 'vitest'
 
-import {startBroker} from '../helpers/broker/index.js'
-import {compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {createToolLink, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {startBroker} from '../helpers/broker/index.ts'
+import {compareOutcomes, type ParityCase} from '../helpers/live/compare.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {createToolLink, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.ts'
 
 const tool = 'rabbitmq-plugins'
 const json = ['--formatter', 'json']

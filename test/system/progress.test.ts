@@ -5,10 +5,10 @@ import {join} from 'node:path'
 import {setTimeout} from 'node:timers/promises'
 
 import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
-import {brokerHeaders} from '../helpers/connections.js'
-import {program} from '../helpers/paths.js'
-import {Servers} from '../helpers/servers.js'
-import {Terminal} from '../helpers/terminal.js'
+import {brokerHeaders} from '../helpers/connections.ts'
+import {program} from '../helpers/paths.ts'
+import {Servers} from '../helpers/servers.ts'
+import {Terminal} from '../helpers/terminal.ts'
 
 describe('the progress line on a terminal', {timeout: 60_000}, () => {
   const servers = new Servers()

@@ -5,10 +5,10 @@ import {join} from 'node:path'
 
 import {afterAll, afterEach, beforeEach, describe, expect, it} from 'vitest'
 
-import {CertificateAuthority, encryptKey, readPair} from '../helpers/certificates.js'
-import {brokerHeaders} from '../helpers/connections.js'
-import {assertNoSecrets} from '../helpers/secret_scan.js'
-import {findUnusedPort, Servers} from '../helpers/servers.js'
+import {CertificateAuthority, encryptKey, readPair} from '../helpers/certificates.ts'
+import {brokerHeaders} from '../helpers/connections.ts'
+import {assertNoSecrets} from '../helpers/secret_scan.ts'
+import {findUnusedPort, Servers} from '../helpers/servers.ts'
 
 const servers = new Servers()
 const ca = new CertificateAuthority()

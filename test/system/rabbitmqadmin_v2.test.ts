@@ -1,8 +1,8 @@
 import {execFileSync} from 'node:child_process'
 
 import {expect, it} from 'vitest'
-import {pages} from '../helpers/pages.js'
-import {findRabbitmqadminV2} from '../helpers/rabbitmqadmin_v2.js'
+import {pages} from '../helpers/pages.ts'
+import {findRabbitmqadminV2} from '../helpers/rabbitmqadmin_v2.ts'
 
 function readHelp(...args: string[]): string {
   const [file, ...prefix] = findRabbitmqadminV2() ?? []

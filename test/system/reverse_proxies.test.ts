@@ -1,10 +1,10 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
-import {pages, parseCodeBlocks} from '../helpers/pages.js'
-import {ReverseProxies, type TraefikOptions} from '../helpers/reverse_proxies.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {createToolLink, runRmqctl} from '../helpers/live/tools.ts'
+import {pages, parseCodeBlocks} from '../helpers/pages.ts'
+import {ReverseProxies, type TraefikOptions} from '../helpers/reverse_proxies.ts'
 
 const proxies = new ReverseProxies()
 

@@ -4,11 +4,11 @@ import {promisify} from 'node:util'
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {clearState, namePrefix, snapshotState} from '../helpers/live/state.js'
-import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
-import {assertNoSecrets} from '../helpers/secret_scan.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {clearState, namePrefix, snapshotState} from '../helpers/live/state.ts'
+import {createToolLink, runRmqctl} from '../helpers/live/tools.ts'
+import {assertNoSecrets} from '../helpers/secret_scan.ts'
 
 const env = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: broker.url, TERM: 'xterm'}
 const run = promisify(execFile)

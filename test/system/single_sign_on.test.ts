@@ -3,10 +3,10 @@ import {dirname, join} from 'node:path'
 
 import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 
-import type {StartedBroker} from '../helpers/broker/index.js'
-import {startNode} from '../helpers/live/dedicated_brokers.js'
-import {startOidcProvider} from '../helpers/live/oidc.js'
-import {polling, Workstation} from '../helpers/live/routes.js'
+import type {StartedBroker} from '../helpers/broker/index.ts'
+import {startNode} from '../helpers/live/dedicated_brokers.ts'
+import {startOidcProvider} from '../helpers/live/oidc.ts'
+import {polling, Workstation} from '../helpers/live/routes.ts'
 
 let provider: Awaited<ReturnType<typeof startOidcProvider>>
 let broker: StartedBroker

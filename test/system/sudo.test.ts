@@ -4,9 +4,9 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {stringify} from 'smol-toml'
 import {afterAll, expect, it} from 'vitest'
-import {program} from '../helpers/paths.js'
-import {requireProgram} from '../helpers/programs.js'
-import {createHiddenTool, runVia} from '../helpers/via.js'
+import {program} from '../helpers/paths.ts'
+import {requireProgram} from '../helpers/programs.ts'
+import {createHiddenTool, runVia} from '../helpers/via.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-sudo-'))
 afterAll(() => rmSync(directory, {recursive: true}))

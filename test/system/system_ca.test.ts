@@ -5,13 +5,13 @@ import {join} from 'node:path'
 import {text} from 'node:stream/consumers'
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
-import type {StartedBroker} from '../helpers/broker/index.js'
-import {CertificateAuthority, readPair} from '../helpers/certificates.js'
-import {startForwardProxy} from '../helpers/forward_proxy.js'
-import {startNode} from '../helpers/live/dedicated_brokers.js'
-import {program} from '../helpers/paths.js'
-import {requireProgram} from '../helpers/programs.js'
-import {findUnusedPort, Servers} from '../helpers/servers.js'
+import type {StartedBroker} from '../helpers/broker/index.ts'
+import {CertificateAuthority, readPair} from '../helpers/certificates.ts'
+import {startForwardProxy} from '../helpers/forward_proxy.ts'
+import {startNode} from '../helpers/live/dedicated_brokers.ts'
+import {program} from '../helpers/paths.ts'
+import {requireProgram} from '../helpers/programs.ts'
+import {findUnusedPort, Servers} from '../helpers/servers.ts'
 
 const [ca, otherCa] = [new CertificateAuthority(), new CertificateAuthority()]
 const pair = ca.sign('broker', 'DNS:mq.test,IP:127.0.0.1')

@@ -2,7 +2,7 @@ import {execFileSync} from 'node:child_process'
 
 import {describe, expect, it} from 'vitest'
 
-import {program} from '../helpers/paths.js'
+import {program} from '../helpers/paths.ts'
 
 // These tests need Python, which can give a program a separate terminal.
 const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', TERM: 'dumb'}

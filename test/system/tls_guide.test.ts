@@ -3,12 +3,12 @@ import {copyFileSync, rmSync} from 'node:fs'
 import {join} from 'node:path'
 
 import {expect, it, onTestFinished} from 'vitest'
-import {CertificateAuthority} from '../helpers/certificates.js'
-import {startNode} from '../helpers/live/dedicated_brokers.js'
-import {GuideRunner} from '../helpers/live/guide_runner.js'
-import {pages} from '../helpers/pages.js'
-import {requireProgram} from '../helpers/programs.js'
-import {findUnusedPort} from '../helpers/servers.js'
+import {CertificateAuthority} from '../helpers/certificates.ts'
+import {startNode} from '../helpers/live/dedicated_brokers.ts'
+import {GuideRunner} from '../helpers/live/guide_runner.ts'
+import {pages} from '../helpers/pages.ts'
+import {requireProgram} from '../helpers/programs.ts'
+import {findUnusedPort} from '../helpers/servers.ts'
 
 it('docs/guides/tls.md has examples that run on a broker with a self-signed certificate', async () => {
   const clientCa = new CertificateAuthority()

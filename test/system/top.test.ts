@@ -5,11 +5,11 @@ import {join} from 'node:path'
 import amqp from 'amqplib'
 import {afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {asRmqctl, createToolLink, runRmqctl} from '../helpers/live/tools.js'
-import {Servers} from '../helpers/servers.js'
-import {Terminal} from '../helpers/terminal.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {asRmqctl, createToolLink, runRmqctl} from '../helpers/live/tools.ts'
+import {Servers} from '../helpers/servers.ts'
+import {Terminal} from '../helpers/terminal.ts'
 
 const vhost = 'top'
 

@@ -5,8 +5,8 @@ import {join} from 'node:path'
 import {promisify} from 'node:util'
 
 import {afterAll, expect, it} from 'vitest'
-import {broker} from '../helpers/live/shared_broker.js'
-import {program} from '../helpers/paths.js'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {program} from '../helpers/paths.ts'
 
 const home = mkdtempSync(join(tmpdir(), 'rmqctl-tiering-'))
 afterAll(() => rmSync(home, {recursive: true}))

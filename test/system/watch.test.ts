@@ -2,11 +2,11 @@ import {once} from 'node:events'
 
 import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
 
-import {callApi} from '../helpers/broker/api.js'
-import {InterceptingProxy, passThrough} from '../helpers/intercepting_proxy.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {createToolLink, spawnRmqctl} from '../helpers/live/tools.js'
-import {Terminal} from '../helpers/terminal.js'
+import {callApi} from '../helpers/broker/api.ts'
+import {InterceptingProxy, passThrough} from '../helpers/intercepting_proxy.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {createToolLink, spawnRmqctl} from '../helpers/live/tools.ts'
+import {Terminal} from '../helpers/terminal.ts'
 
 const names = Array.from({length: 30}, (_, index) => `watch_${String(index).padStart(2, '0')}`)
 

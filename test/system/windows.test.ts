@@ -4,12 +4,12 @@ import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 import {afterAll, beforeAll, expect, it} from 'vitest'
 
-import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
-import {sendRequest} from '../helpers/live/requests.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {pages, parseCodeBlocks} from '../helpers/pages.js'
-import {root} from '../helpers/paths.js'
-import {Wine} from '../helpers/wine.js'
+import {drainQueue, fillQueue} from '../helpers/live/queue_messages.ts'
+import {sendRequest} from '../helpers/live/requests.ts'
+import {broker} from '../helpers/live/shared_broker.ts'
+import {pages, parseCodeBlocks} from '../helpers/pages.ts'
+import {root} from '../helpers/paths.ts'
+import {Wine} from '../helpers/wine.ts'
 
 const vhost = 'windows'
 const user = 'windows-app'
@@ -77,7 +77,7 @@ afterAll(async () => {
 })
 
 it('builds the same commands, manual pages and packages as Linux', {timeout: buildTimeoutMs}, async () => {
-  const {exitCode, stderr} = await wine.cmd('node --import tsx scripts/build.ts --manifest', checkout)
+  const {exitCode, stderr} = await wine.cmd('node scripts/build.ts --manifest', checkout)
   expect(exitCode, stderr).toBe(0)
   const describeBuild = (directory: string) => ({
     manifest: readFileSync(join(directory, 'oclif.manifest.json'), 'utf8'),

@@ -1,8 +1,8 @@
 import {writeFileSync} from 'node:fs'
 import type {ConfirmChannel} from 'amqplib'
 
-import type {Broker} from '../../../test/helpers/broker/index.js'
-import {createMessage, declareQueue, fillQueues, fillWithDeadLetters, listIds, type Workload} from './workload.js'
+import type {Broker} from '../../../test/helpers/broker/index.ts'
+import {createMessage, declareQueue, fillQueues, fillWithDeadLetters, listIds, type Workload} from './workload.ts'
 
 /** The name of a job in both programs of `programs/`. */
 export type JobName = 'backup' | 'restore' | 'move' | 'filteredMove' | 'requeue'

@@ -1,12 +1,12 @@
 import {readFileSync, rmSync} from 'node:fs'
 import {join} from 'node:path'
 
-import type {Broker} from '../../../test/helpers/broker/index.js'
-import {drainQueue} from '../../../test/helpers/live/queue_messages.js'
-import {measureUsage, type Usage} from '../peak_memory.js'
-import {buildEnv, builds, formatAuthorization} from '../subjects.js'
-import {type Job, type JobName, jobs, type Task} from './jobs.js'
-import {declareQueue, listIds, readId, vhost, type Workload, withChannel, withVhost} from './workload.js'
+import type {Broker} from '../../../test/helpers/broker/index.ts'
+import {drainQueue} from '../../../test/helpers/live/queue_messages.ts'
+import {measureUsage, type Usage} from '../peak_memory.ts'
+import {buildEnv, builds, formatAuthorization} from '../subjects.ts'
+import {type Job, type JobName, jobs, type Task} from './jobs.ts'
+import {declareQueue, listIds, readId, vhost, type Workload, withChannel, withVhost} from './workload.ts'
 
 export interface Comparison {
   /** One for each of `builds`. */

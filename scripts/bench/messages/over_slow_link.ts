@@ -2,14 +2,14 @@ import {execFile} from 'node:child_process'
 import {writeFileSync} from 'node:fs'
 import {promisify} from 'node:util'
 
-import {callApi} from '../../../test/helpers/broker/api.js'
-import type {Broker} from '../../../test/helpers/broker/index.js'
-import {SlowLink} from '../slow_link.js'
-import {buildEnv, builds} from '../subjects.js'
-import {formatTable} from '../table.js'
-import {type Job, jobs} from './jobs.js'
-import {createTask, runJob} from './measure.js'
-import {vhost} from './workload.js'
+import {callApi} from '../../../test/helpers/broker/api.ts'
+import type {Broker} from '../../../test/helpers/broker/index.ts'
+import {SlowLink} from '../slow_link.ts'
+import {buildEnv, builds} from '../subjects.ts'
+import {formatTable} from '../table.ts'
+import {type Job, jobs} from './jobs.ts'
+import {createTask, runJob} from './measure.ts'
+import {vhost} from './workload.ts'
 
 const roundTripMs = 200
 const declarationCount = 400

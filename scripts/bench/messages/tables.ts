@@ -1,9 +1,9 @@
-import type {Broker} from '../../../test/helpers/broker/index.js'
-import type {Usage} from '../peak_memory.js'
-import {formatRatio, formatTable} from '../table.js'
-import type {JobName} from './jobs.js'
-import {type Comparison, measureJob} from './measure.js'
-import type {Workload} from './workload.js'
+import type {Broker} from '../../../test/helpers/broker/index.ts'
+import type {Usage} from '../peak_memory.ts'
+import {formatRatio, formatTable} from '../table.ts'
+import type {JobName} from './jobs.ts'
+import {type Comparison, measureJob} from './measure.ts'
+import type {Workload} from './workload.ts'
 
 interface Table extends Partial<Omit<Workload, 'queueType'>> {
   title: string

@@ -1,8 +1,8 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type ConfirmChannel} from 'amqplib'
 
-import {callApi} from '../../../test/helpers/broker/api.js'
-import type {Broker} from '../../../test/helpers/broker/index.js'
+import {callApi} from '../../../test/helpers/broker/api.ts'
+import type {Broker} from '../../../test/helpers/broker/index.ts'
 
 export const vhost = 'messages'
 

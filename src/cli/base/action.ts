@@ -1,7 +1,7 @@
 import type {Command} from '@oclif/core/command'
-import {type Term, termMap} from '../../lib/erlang/term.js'
-import type {Effect} from '../parser/command_class.js'
-import {ApiCommand} from './api.js'
+import {type Term, termMap} from '../../lib/erlang/term.ts'
+import type {Effect} from '../parser/command_class.ts'
+import {ApiCommand} from './api.ts'
 
 /** A command that makes a change. */
 export abstract class ActionCommand<T extends typeof Command> extends ApiCommand<T> {

@@ -1,28 +1,28 @@
 import {Command} from '@oclif/core/command'
 import type {InferredArgs, InferredFlags} from '@oclif/core/interfaces'
-import {toConnectionArgs} from '../../config/connection_args.js'
-import type {ConnectionFlags} from '../../config/layers.js'
-import type {ExitName} from '../../lib/errors.js'
-import type {Context} from '../../output/context.js'
-import type {FormatterName} from '../../output/formatters/index.js'
-import type {Io} from '../../output/io.js'
-import {Printer} from '../../output/printer.js'
-import {readJsonFile} from '../flags/json_file.js'
-import {enterScope, type Scope} from '../oclif/scope.js'
-import type {Effect} from '../parser/command_class.js'
+import {toConnectionArgs} from '../../config/connection_args.ts'
+import type {ConnectionFlags} from '../../config/layers.ts'
+import type {ExitName} from '../../lib/errors.ts'
+import type {Context} from '../../output/context.ts'
+import type {FormatterName} from '../../output/formatters/index.ts'
+import type {Io} from '../../output/io.ts'
+import {Printer} from '../../output/printer.ts'
+import {readJsonFile} from '../flags/json_file.ts'
+import {enterScope, type Scope} from '../oclif/scope.ts'
+import type {Effect} from '../parser/command_class.ts'
 import {
   getArgDefinitions,
   getFlagDefinitions,
   type globalFlags,
   ignoredFlags,
   type tableFlags,
-} from '../parser/flags.js'
-import type {CommandInvocation} from '../parser/invocation.js'
-import {isJsonFile} from '../parser/json_source.js'
-import {fromOclifError} from '../parser/oclif_errors.js'
-import {toParserInput, withAbsentBooleans} from '../parser/values.js'
-import {reportDryRun} from '../parser/variables.js'
-import {NodeTool} from '../via/node_tool.js'
+} from '../parser/flags.ts'
+import type {CommandInvocation} from '../parser/invocation.ts'
+import {isJsonFile} from '../parser/json_source.ts'
+import {fromOclifError} from '../parser/oclif_errors.ts'
+import {toParserInput, withAbsentBooleans} from '../parser/values.ts'
+import {reportDryRun} from '../parser/variables.ts'
+import {NodeTool} from '../via/node_tool.ts'
 
 export type CommandFlags<T extends typeof Command> = InferredFlags<typeof globalFlags & typeof tableFlags & T['flags']>
 

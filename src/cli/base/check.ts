@@ -1,9 +1,9 @@
 import type {Command} from '@oclif/core/command'
 import type {FlagInput} from '@oclif/core/interfaces'
-import type {CheckResult} from '../../output/check_result.js'
-import type {Effect} from '../parser/command_class.js'
-import {timeout} from '../parser/flags.js'
-import {ApiCommand} from './api.js'
+import type {CheckResult} from '../../output/check_result.ts'
+import type {Effect} from '../parser/command_class.ts'
+import {timeout} from '../parser/flags.ts'
+import {ApiCommand} from './api.ts'
 
 /** A health check, which reports its result through the exit code. */
 export abstract class CheckCommand<T extends typeof Command> extends ApiCommand<T> {

@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {decodeTerm, encodeTerm} from '../../lib/erlang/external_term.js'
-import {parseLiteralTerm} from '../../lib/erlang/parse.js'
-import type {Term} from '../../lib/erlang/term.js'
-import {ToolError, UsageError} from '../../lib/errors.js'
-import {readSecrets} from '../../output/prompt.js'
+import {decodeTerm, encodeTerm} from '../../lib/erlang/external_term.ts'
+import {parseLiteralTerm} from '../../lib/erlang/parse.ts'
+import type {Term} from '../../lib/erlang/term.ts'
+import {ToolError, UsageError} from '../../lib/errors.ts'
+import {readSecrets} from '../../output/prompt.ts'
 import {
   assertUsable,
   decrypt,
@@ -13,10 +13,10 @@ import {
   encrypt,
   isCipher,
   isHash,
-} from '../encryption/ciphers.js'
-import {secret} from '../parser/redact_argv.js'
-import {printLocalResult} from '../views/local_result.js'
-import {BaseCommand} from './base.js'
+} from '../encryption/ciphers.ts'
+import {secret} from '../parser/redact_argv.ts'
+import {printLocalResult} from '../views/local_result.ts'
+import {BaseCommand} from './base.ts'
 
 const encryptionFlags = {
   cipher: Flags.string({

@@ -1,11 +1,11 @@
 import type {Command} from '@oclif/core/command'
-import {assertRewritable, rewriteFile} from '../../config/file/writing.js'
-import {Profiles, readProfiles} from '../../config/profiles.js'
-import {parseToml} from '../../config/toml.js'
-import {termMap} from '../../lib/erlang/term.js'
-import {UsageError} from '../../lib/errors.js'
-import type {FormatterName} from '../../output/formatters/index.js'
-import {BaseCommand} from './base.js'
+import {assertRewritable, rewriteFile} from '../../config/file/writing.ts'
+import {Profiles, readProfiles} from '../../config/profiles.ts'
+import {parseToml} from '../../config/toml.ts'
+import {termMap} from '../../lib/erlang/term.ts'
+import {UsageError} from '../../lib/errors.ts'
+import type {FormatterName} from '../../output/formatters/index.ts'
+import {BaseCommand} from './base.ts'
 
 type ProfileCheck = (profiles: Profiles) => void
 

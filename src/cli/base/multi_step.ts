@@ -1,8 +1,8 @@
 import type {Command} from '@oclif/core/command'
-import {prefetch} from '../../lib/parallel.js'
-import {preflight, type Requirements} from '../../operations/preflight.js'
-import {type GuardOptions, PartitionGuard, withFinalPartitionCheck} from '../../operations/state/partitions.js'
-import {ApiCommand} from './api.js'
+import {prefetch} from '../../lib/parallel.ts'
+import {preflight, type Requirements} from '../../operations/preflight.ts'
+import {type GuardOptions, PartitionGuard, withFinalPartitionCheck} from '../../operations/state/partitions.ts'
+import {ApiCommand} from './api.ts'
 
 /** A command that changes one cluster in several steps, and so can succeed in part. */
 export abstract class MultiStepCommand<T extends typeof Command> extends ApiCommand<T> {

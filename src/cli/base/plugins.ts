@@ -1,9 +1,9 @@
 import type {Command} from '@oclif/core/command'
-import * as plugins from '../../client/api/nodes/plugins.js'
-import {resolveViaSettings} from '../../config/via.js'
-import {ToolError} from '../../lib/errors.js'
-import {formatUnchangedPlugins, type PluginAction, toUnchangedPluginTerms} from '../views/plugins.js'
-import {ApiCommand, type ApiFlags} from './api.js'
+import * as plugins from '../../client/api/nodes/plugins.ts'
+import {resolveViaSettings} from '../../config/via.ts'
+import {ToolError} from '../../lib/errors.ts'
+import {formatUnchangedPlugins, type PluginAction, toUnchangedPluginTerms} from '../views/plugins.ts'
+import {ApiCommand, type ApiFlags} from './api.ts'
 
 /**
  * A command that changes the enabled plugins, which only the node's CLI tool can do. Without --via, it still succeeds if the

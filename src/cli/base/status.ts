@@ -1,8 +1,8 @@
 import type {Command} from '@oclif/core/command'
 import type {FlagInput} from '@oclif/core/interfaces'
-import {timeout} from '../parser/flags.js'
-import {ApiCommand, type ApiFlags} from './api.js'
-import {workOrWatch} from './watch.js'
+import {timeout} from '../parser/flags.ts'
+import {ApiCommand, type ApiFlags} from './api.ts'
+import {workOrWatch} from './watch.ts'
 
 /** A command that reports on one node: that of -n, or else the serving node. */
 export abstract class StatusCommand<T extends typeof Command> extends ApiCommand<T> {

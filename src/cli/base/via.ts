@@ -1,8 +1,8 @@
 import type {Command} from '@oclif/core/command'
 
-import {parseColumnNames, splitNames} from '../../output/columns.js'
-import type {Effect} from '../parser/command_class.js'
-import {BaseCommand} from './base.js'
+import {parseColumnNames, splitNames} from '../../output/columns.ts'
+import type {Effect} from '../parser/command_class.ts'
+import {BaseCommand} from './base.ts'
 
 /** The columns of a list that only the node's CLI tool can print. @param lines names separated by spaces */
 export const columnNames = (...lines: string[]): Record<string, true> =>

@@ -1,10 +1,10 @@
 import type {Command} from '@oclif/core/command'
-import {termMap} from '../../lib/erlang/term.js'
-import {TimedOut, type ToolError} from '../../lib/errors.js'
-import {poll} from '../../lib/poll.js'
-import type {Io} from '../../output/io.js'
-import type {Effect} from '../parser/command_class.js'
-import {ApiCommand} from './api.js'
+import {termMap} from '../../lib/erlang/term.ts'
+import {TimedOut, type ToolError} from '../../lib/errors.ts'
+import {poll} from '../../lib/poll.ts'
+import type {Io} from '../../output/io.ts'
+import type {Effect} from '../parser/command_class.ts'
+import {ApiCommand} from './api.ts'
 
 const pollMs = 500
 

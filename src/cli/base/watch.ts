@@ -1,6 +1,6 @@
-import {UsageError} from '../../lib/errors.js'
-import type {Context} from '../../output/context.js'
-import type {ConnectedCommand} from '../connection/connected_command.js'
+import {UsageError} from '../../lib/errors.ts'
+import type {Context} from '../../output/context.ts'
+import type {ConnectedCommand} from '../connection/connected_command.ts'
 
 /** Calls `work` once or, with --watch, every `seconds` until interrupted, each time with a new context and deadline. */
 export async function workOrWatch(
@@ -11,7 +11,7 @@ export async function workOrWatch(
   if (seconds === undefined) return work()
   const {connection, client, context, printer} = command
   if (connection.isShared) throw new UsageError('--watch is not supported here, because it never exits')
-  const {watch} = await import('../../output/screen/watch.js')
+  const {watch} = await import('../../output/screen/watch.ts')
   await watch(context, seconds, printer.formatterName === 'json', (child) => {
     command.context = child
     connection.client = connection.withNewDeadline(child.io)

@@ -1,14 +1,14 @@
 import {Readable} from 'node:stream'
 
-import {exitCodes} from '../../lib/errors.js'
-import {maxOf} from '../../lib/numbers.js'
-import type {Context} from '../../output/context.js'
-import {Io} from '../../output/io.js'
-import {measureWidth} from '../../output/width.js'
-import type {Program} from '../parser/invocation.js'
-import {findCandidates} from './candidates.js'
-import {escapeForBash, parseShellLine} from './shell_line.js'
-import type {CompletionCandidate, Completions} from './values.js'
+import {exitCodes} from '../../lib/errors.ts'
+import {maxOf} from '../../lib/numbers.ts'
+import type {Context} from '../../output/context.ts'
+import {Io} from '../../output/io.ts'
+import {measureWidth} from '../../output/width.ts'
+import type {Program} from '../parser/invocation.ts'
+import {findCandidates} from './candidates.ts'
+import {escapeForBash, parseShellLine} from './shell_line.ts'
+import type {CompletionCandidate, Completions} from './values.ts'
 
 /** The bit that tells the shell's completion script not to append a space, as in the protocol of the Go library Cobra. */
 const noSpaceDirective = 2

@@ -1,8 +1,8 @@
-import {listNames, type NameKind} from '../../client/api/names.js'
-import {connect} from '../../config/connect.js'
-import {resolveSettings, type Settings} from '../../config/resolve.js'
-import type {Context} from '../../output/context.js'
-import {withNameCache} from './name_cache.js'
+import {listNames, type NameKind} from '../../client/api/names.ts'
+import {connect} from '../../config/connect.ts'
+import {resolveSettings, type Settings} from '../../config/resolve.ts'
+import type {Context} from '../../output/context.ts'
+import {withNameCache} from './name_cache.ts'
 
 /** The time limit for a completion, including rmqctl's startup. */
 const defaultTimeoutMs = 500

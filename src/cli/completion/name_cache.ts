@@ -1,12 +1,12 @@
 import {createHash} from 'node:crypto'
 import {mkdir, readdir, rm, stat} from 'node:fs/promises'
 import {dirname, join} from 'node:path'
-import {findOwnershipProblem} from '../../lib/file_owners.js'
-import {locateXdgDirectory} from '../../lib/home_directory.js'
-import type {Context} from '../../output/context.js'
-import {writeAtomically} from '../../output/files.js'
-import {readTextFile} from '../../output/input.js'
-import type {Shutdown} from '../../output/signals.js'
+import {findOwnershipProblem} from '../../lib/file_owners.ts'
+import {locateXdgDirectory} from '../../lib/home_directory.ts'
+import type {Context} from '../../output/context.ts'
+import {writeAtomically} from '../../output/files.ts'
+import {readTextFile} from '../../output/input.ts'
+import type {Shutdown} from '../../output/signals.ts'
 
 const ttlMs = 30_000
 /** How long completion sends no further request after one has failed. */

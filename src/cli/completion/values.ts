@@ -1,13 +1,13 @@
 import {readdir} from 'node:fs/promises'
-import type {NameKind} from '../../client/api/names.js'
-import {settingKeys} from '../../config/layers.js'
-import {readProfiles} from '../../config/profiles.js'
-import {operatorPolicyKeys, policySettings} from '../../operations/definitions/kinds/known_settings.js'
-import {knownSeries} from '../../operations/diagnostics/upgrade/versions.js'
-import type {Context} from '../../output/context.js'
-import {formatterNames} from '../../output/formatters/index.js'
-import type {CommandClass} from '../parser/command_class.js'
-import {fetchNames} from './live_names.js'
+import type {NameKind} from '../../client/api/names.ts'
+import {settingKeys} from '../../config/layers.ts'
+import {readProfiles} from '../../config/profiles.ts'
+import {operatorPolicyKeys, policySettings} from '../../operations/definitions/kinds/known_settings.ts'
+import {knownSeries} from '../../operations/diagnostics/upgrade/versions.ts'
+import type {Context} from '../../output/context.ts'
+import {formatterNames} from '../../output/formatters/index.ts'
+import type {CommandClass} from '../parser/command_class.ts'
+import {fetchNames} from './live_names.ts'
 
 export interface CompletionCandidate {
   value: string

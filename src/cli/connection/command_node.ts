@@ -1,8 +1,8 @@
-import * as overview from '../../client/api/overview.js'
-import {countNodes} from '../../client/api/versions.js'
-import {type Term, termMap} from '../../lib/erlang/term.js'
-import {ignoreError, MissingFromApi, ToolError} from '../../lib/errors.js'
-import type {ConnectedCommand} from './connected_command.js'
+import * as overview from '../../client/api/overview.ts'
+import {countNodes} from '../../client/api/versions.ts'
+import {type Term, termMap} from '../../lib/erlang/term.ts'
+import {ignoreError, MissingFromApi, ToolError} from '../../lib/errors.ts'
+import type {ConnectedCommand} from './connected_command.ts'
 
 /** The node that a command acts on: that of -n, or else the serving node. */
 export class CommandNode {

@@ -1,8 +1,8 @@
-import type {HttpClient} from '../../client/http/client.js'
-import type {Context} from '../../output/context.js'
-import type {Io} from '../../output/io.js'
-import type {Printer} from '../../output/printer.js'
-import type {Connection} from './connection.js'
+import type {HttpClient} from '../../client/http/client.ts'
+import type {Context} from '../../output/context.ts'
+import type {Io} from '../../output/io.ts'
+import type {Printer} from '../../output/printer.ts'
+import type {Connection} from './connection.ts'
 
 /** The members of an `ApiCommand` that helpers use. Keep no copies, because --watch replaces some for each refresh. */
 export interface ConnectedCommand {

@@ -1,24 +1,23 @@
-import type {Facts, HttpClient} from '../../client/http/client.js'
-import type {ConnectionLimits} from '../../client/http/options.js'
-import {formatRetryAdvice, summarizeChanges} from '../../client/http/unknown_outcomes.js'
-import {connect, createHooks} from '../../config/connect.js'
-import {resolveNode, type Settings} from '../../config/resolve.js'
-import type {Context} from '../../output/context.js'
-import type {Io} from '../../output/io.js'
-import {lastValue} from '../parser/invocation.js'
-import type {Options} from '../parser/tokenize.js'
+import type {Facts, HttpClient} from '../../client/http/client.ts'
+import type {ConnectionLimits} from '../../client/http/options.ts'
+import {formatRetryAdvice, summarizeChanges} from '../../client/http/unknown_outcomes.ts'
+import {connect, createHooks} from '../../config/connect.ts'
+import {resolveNode, type Settings} from '../../config/resolve.ts'
+import type {Context} from '../../output/context.ts'
+import type {Io} from '../../output/io.ts'
+import {lastValue} from '../parser/invocation.ts'
+import type {Options} from '../parser/tokenize.ts'
 
 /** The connection of one command to the management API: its settings, and its client once it is open. */
 export class Connection {
   client!: HttpClient
   #removeHook = () => {}
   readonly #sharedClient: HttpClient | undefined
+  settings: Settings
 
   /** @param sharedClient the client of an enclosing command, such as `batch`, whose sockets are reused */
-  constructor(
-    public settings: Settings,
-    sharedClient?: HttpClient,
-  ) {
+  constructor(settings: Settings, sharedClient?: HttpClient) {
+    this.settings = settings
     this.#sharedClient = sharedClient
   }
 

@@ -1,16 +1,16 @@
 /** Helpers for the commands that set up a login, and so contact a broker without being an `ApiCommand`. */
 
-import * as session from '../../client/api/session/index.js'
-import {loginKeys} from '../../config/credentials.js'
-import {type ConnectionFlags, findSetting, type SettingsLayer} from '../../config/layers.js'
-import {resolveSettings} from '../../config/resolve.js'
-import {readLayers} from '../../config/sources.js'
-import {hasAddress} from '../../config/target.js'
-import {ConfigError, ignoreError, ToolError} from '../../lib/errors.js'
-import {stripUserinfo} from '../../lib/redact.js'
-import {shellJoin} from '../../lib/shell_quote.js'
-import type {Context} from '../../output/context.js'
-import {Connection} from './connection.js'
+import * as session from '../../client/api/session/index.ts'
+import {loginKeys} from '../../config/credentials.ts'
+import {type ConnectionFlags, findSetting, type SettingsLayer} from '../../config/layers.ts'
+import {resolveSettings} from '../../config/resolve.ts'
+import {readLayers} from '../../config/sources.ts'
+import {hasAddress} from '../../config/target.ts'
+import {ConfigError, ignoreError, ToolError} from '../../lib/errors.ts'
+import {stripUserinfo} from '../../lib/redact.ts'
+import {shellJoin} from '../../lib/shell_quote.ts'
+import type {Context} from '../../output/context.ts'
+import {Connection} from './connection.ts'
 
 /** The timeout in seconds, unless the settings have one. */
 const defaultTimeout = 10

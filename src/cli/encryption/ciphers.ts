@@ -1,10 +1,10 @@
 import {createCipheriv, createDecipheriv, getCipherInfo, getCiphers, getHashes, pbkdf2, randomBytes} from 'node:crypto'
 import {promisify} from 'node:util'
-import {termToString} from '../../lib/erlang/parse.js'
-import {Atom, type Term, Tuple} from '../../lib/erlang/term.js'
-import {ToolError} from '../../lib/errors.js'
-import {splitNames} from '../../output/columns.js'
-import {isBase64} from '../../output/prompt.js'
+import {termToString} from '../../lib/erlang/parse.ts'
+import {Atom, type Term, Tuple} from '../../lib/erlang/term.ts'
+import {ToolError} from '../../lib/errors.ts'
+import {splitNames} from '../../output/columns.ts'
+import {isBase64} from '../../output/prompt.ts'
 
 /** Erlang's names of the ciphers, in the order in which RabbitMQ lists them. */
 const ciphers = splitNames(

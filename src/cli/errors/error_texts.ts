@@ -1,4 +1,4 @@
-import {type ExitName, ToolError} from '../../lib/errors.js'
+import {type ExitName, ToolError} from '../../lib/errors.ts'
 
 interface ErrorText {
   text: string

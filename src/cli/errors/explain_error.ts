@@ -1,10 +1,10 @@
-import {findDenial, listRemedies} from '../../client/api/session/denials.js'
-import {withNameSuggestion} from '../../client/api/vhosts/access.js'
-import {isNotFound, NodeNotRunning, VhostNotFound} from '../../client/broker_errors.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {MissingPermission} from '../../client/http/missing_permission.js'
-import type {Need} from '../../client/http/needs.js'
-import {formatRetryAdvice} from '../../client/http/unknown_outcomes.js'
+import {findDenial, listRemedies} from '../../client/api/session/denials.ts'
+import {withNameSuggestion} from '../../client/api/vhosts/access.ts'
+import {isNotFound, NodeNotRunning, VhostNotFound} from '../../client/broker_errors.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {MissingPermission} from '../../client/http/missing_permission.ts'
+import type {Need} from '../../client/http/needs.ts'
+import {formatRetryAdvice} from '../../client/http/unknown_outcomes.ts'
 import {
   BrokerError,
   ignoreError,
@@ -16,12 +16,12 @@ import {
   ToolError,
   UnexpectedResponse,
   UnknownOutcome,
-} from '../../lib/errors.js'
-import {suggestMatch} from '../../lib/wildcards.js'
-import type {CommandNode} from '../connection/command_node.js'
-import type {ConnectedCommand} from '../connection/connected_command.js'
-import type {CommandInvocation} from '../parser/invocation.js'
-import type {ErrorTexts} from './error_texts.js'
+} from '../../lib/errors.ts'
+import {suggestMatch} from '../../lib/wildcards.ts'
+import type {CommandNode} from '../connection/command_node.ts'
+import type {ConnectedCommand} from '../connection/connected_command.ts'
+import type {CommandInvocation} from '../parser/invocation.ts'
+import type {ErrorTexts} from './error_texts.ts'
 
 interface ErrorContext {
   command: ConnectedCommand & {node: CommandNode; invocation: CommandInvocation; needs?: readonly Need[]}

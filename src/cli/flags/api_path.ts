@@ -1,4 +1,4 @@
-import {UsageError} from '../../lib/errors.js'
+import {UsageError} from '../../lib/errors.ts'
 
 /** Matches `.` or `..` also within a name such as `a/../b` or `%2e%2e`, because a proxy may decode it once more. */
 const dotSegmentPattern = /(^|[/\\])(\.|%2e){1,2}($|[/\\])/i

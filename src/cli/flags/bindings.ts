@@ -4,9 +4,9 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import type {InferredFlags} from '@oclif/core/interfaces'
 
-import type {BindingIdentity} from '../../client/api/bindings/index.js'
-import {timeout, vhost} from '../parser/flags.js'
-import {pairsFlag, parsePairs} from './pairs.js'
+import type {BindingIdentity} from '../../client/api/bindings/index.ts'
+import {timeout, vhost} from '../parser/flags.ts'
+import {pairsFlag, parsePairs} from './pairs.ts'
 
 export const bindingArgs = {
   source: Args.string({required: true, description: 'Source exchange'}),

@@ -1,5 +1,5 @@
-import * as connections from '../../client/api/connections/index.js'
-import type {HttpClient} from '../../client/http/client.js'
+import * as connections from '../../client/api/connections/index.ts'
+import type {HttpClient} from '../../client/http/client.ts'
 
 /** Converts the reason for closing a connection to text that an HTTP header can carry, and warns if it differs. */
 export async function prepareCloseReason(client: HttpClient, explanation: string): Promise<connections.CloseReason> {

@@ -1,8 +1,8 @@
 import * as Flags from '@oclif/core/flags'
-import {NothingChanged} from '../../lib/errors.js'
-import {formatList} from '../../lib/text.js'
-import type {Risk, RiskObject} from '../../model/risks/risk.js'
-import {repeatable} from '../parser/flags.js'
+import {NothingChanged} from '../../lib/errors.ts'
+import {formatList} from '../../lib/text.ts'
+import type {Risk, RiskObject} from '../../model/risks/risk.ts'
+import {repeatable} from '../parser/flags.ts'
 
 export const dataLossFlags = {
   'allow-data-loss': Flags.boolean({exclusive: ['allow-data-loss-for'], summary: 'Allow changes that lose messages'}),

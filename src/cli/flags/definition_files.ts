@@ -2,13 +2,13 @@ import {accessSync, constants, existsSync, statSync} from 'node:fs'
 import {dirname} from 'node:path'
 
 import * as Flags from '@oclif/core/flags'
-import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
-import type {JsonObject} from '../../lib/json.js'
-import {parseUserJson} from '../../lib/user_json.js'
-import type {Context} from '../../output/context.js'
-import {replaceFile} from '../../output/files.js'
-import {inputLimits, readStdinText, readTextFile} from '../../output/input.js'
-import type {Io} from '../../output/io.js'
+import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.ts'
+import type {JsonObject} from '../../lib/json.ts'
+import {parseUserJson} from '../../lib/user_json.ts'
+import type {Context} from '../../output/context.ts'
+import {replaceFile} from '../../output/files.ts'
+import {inputLimits, readStdinText, readTextFile} from '../../output/input.ts'
+import type {Io} from '../../output/io.ts'
 
 export const formatFlag = {
   format: Flags.string({

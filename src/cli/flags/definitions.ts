@@ -3,13 +3,13 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import type {InferredFlags} from '@oclif/core/interfaces'
-import type {ConnectionFlags} from '../../config/layers.js'
-import {listOwnCredentials} from '../../config/own_credentials.js'
-import type {Settings} from '../../config/resolve.js'
-import type {AccessOptions} from '../../operations/definitions/load/access.js'
-import {ItemFilter} from '../../operations/definitions/plan/item_filter.js'
-import type {Context} from '../../output/context.js'
-import {repeatable} from '../parser/flags.js'
+import type {ConnectionFlags} from '../../config/layers.ts'
+import {listOwnCredentials} from '../../config/own_credentials.ts'
+import type {Settings} from '../../config/resolve.ts'
+import type {AccessOptions} from '../../operations/definitions/load/access.ts'
+import {ItemFilter} from '../../operations/definitions/plan/item_filter.ts'
+import type {Context} from '../../output/context.ts'
+import {repeatable} from '../parser/flags.ts'
 
 export const definitionFileArgs = {
   file: Args.string({

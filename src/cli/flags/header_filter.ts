@@ -1,10 +1,10 @@
-import {UsageError} from '../../lib/errors.js'
-import {Float} from '../../lib/float.js'
-import {isObject, type Json} from '../../lib/json.js'
-import {parseUserJson} from '../../lib/user_json.js'
-import type {HeaderFilter} from '../../operations/messages/move/header_filter.js'
-import {repeatable} from '../parser/flags.js'
-import {parsePairs} from './pairs.js'
+import {UsageError} from '../../lib/errors.ts'
+import {Float} from '../../lib/float.ts'
+import {isObject, type Json} from '../../lib/json.ts'
+import {parseUserJson} from '../../lib/user_json.ts'
+import type {HeaderFilter} from '../../operations/messages/move/header_filter.ts'
+import {repeatable} from '../parser/flags.ts'
+import {parsePairs} from './pairs.ts'
 
 export const headerFilterFlag = {
   header: repeatable({

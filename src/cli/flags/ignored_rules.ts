@@ -1,11 +1,11 @@
-import {UsageError} from '../../lib/errors.js'
-import {findCatchAllProblem} from '../../lib/patterns.js'
-import {findClosestMatch} from '../../lib/suggestion.js'
-import {accessRules} from '../../operations/diagnostics/access.js'
-import type {IgnoreTest} from '../../operations/diagnostics/finding.js'
-import {healthRules} from '../../operations/diagnostics/health/index.js'
-import {interruptionRules} from '../../operations/replace/interrupted.js'
-import {compilePattern} from '../views/conditions.js'
+import {UsageError} from '../../lib/errors.ts'
+import {findCatchAllProblem} from '../../lib/patterns.ts'
+import {findClosestMatch} from '../../lib/suggestion.ts'
+import {accessRules} from '../../operations/diagnostics/access.ts'
+import type {IgnoreTest} from '../../operations/diagnostics/finding.ts'
+import {healthRules} from '../../operations/diagnostics/health/index.ts'
+import {interruptionRules} from '../../operations/replace/interrupted.ts'
+import {compilePattern} from '../views/conditions.ts'
 
 /** The connectivity checks of `doctor` that `--ignore` accepts: those that can end with a warning. */
 const checkNames = ['config', 'tcp', 'tls', 'chain', 'hostname', 'expiry', 'version', 'clock', 'vhost']

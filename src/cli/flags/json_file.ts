@@ -1,8 +1,8 @@
-import {ToolError, UsageError} from '../../lib/errors.js'
-import {redactSecrets, userinfoSecretName} from '../../lib/redact.js'
-import {parseUserJson} from '../../lib/user_json.js'
-import {inputLimits, readStdinText, readTextFile} from '../../output/input.js'
-import type {Io} from '../../output/io.js'
+import {ToolError, UsageError} from '../../lib/errors.ts'
+import {redactSecrets, userinfoSecretName} from '../../lib/redact.ts'
+import {parseUserJson} from '../../lib/user_json.ts'
+import {inputLimits, readStdinText, readTextFile} from '../../output/input.ts'
+import type {Io} from '../../output/io.ts'
 
 /** A file is read only once, because it may be a pipe, and because `batch` must send the text that it validated. */
 const textCache = new WeakMap<Io, Map<string, Promise<string>>>()

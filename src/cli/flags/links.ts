@@ -1,13 +1,13 @@
 import * as Flags from '@oclif/core/flags'
 import type {InferredFlags, OptionFlag} from '@oclif/core/interfaces'
 
-import {toLocalUri} from '../../client/api/shovels.js'
-import {parseUri} from '../../lib/amqp_uri.js'
-import {ToolError, UsageError} from '../../lib/errors.js'
-import {type Json, type JsonObject, omitUndefined} from '../../lib/json.js'
-import {shellQuote} from '../../lib/shell_quote.js'
-import {interpolate} from '../../operations/definitions/load/interpolation.js'
-import {repeatable} from '../parser/flags.js'
+import {toLocalUri} from '../../client/api/shovels.ts'
+import {parseUri} from '../../lib/amqp_uri.ts'
+import {ToolError, UsageError} from '../../lib/errors.ts'
+import {type Json, type JsonObject, omitUndefined} from '../../lib/json.ts'
+import {shellQuote} from '../../lib/shell_quote.ts'
+import {interpolate} from '../../operations/definitions/load/interpolation.ts'
+import {repeatable} from '../parser/flags.ts'
 
 const uriHelp = (summary: string) => ({
   helpValue: '<uri>',

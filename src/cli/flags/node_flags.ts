@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import type {InferredFlags} from '@oclif/core/interfaces'
 
-import {MissingFromApi, UsageError} from '../../lib/errors.js'
+import {MissingFromApi, UsageError} from '../../lib/errors.ts'
 
 export const pluginModeFlags = {
   online: Flags.boolean({allowNo: true, summary: 'Contact the node, which must be running'}),

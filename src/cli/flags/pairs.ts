@@ -1,9 +1,9 @@
 import * as Flags from '@oclif/core/flags'
-import {UsageError} from '../../lib/errors.js'
-import {Float} from '../../lib/float.js'
-import {isObject, type Json, stringify} from '../../lib/json.js'
-import {DuplicateKey, parseUserJson} from '../../lib/user_json.js'
-import {repeatable} from '../parser/flags.js'
+import {UsageError} from '../../lib/errors.ts'
+import {Float} from '../../lib/float.ts'
+import {isObject, type Json, stringify} from '../../lib/json.ts'
+import {DuplicateKey, parseUserJson} from '../../lib/user_json.ts'
+import {repeatable} from '../parser/flags.ts'
 
 export const pairsFlag = (summary: string) => repeatable({helpValue: '<name=value>', summary})
 

@@ -2,8 +2,8 @@
 
 import {resolve} from 'node:path'
 import * as Args from '@oclif/core/args'
-import {type ConfigFinding, checkProfile} from '../../config/check.js'
-import type {ProfileChanges, ProfileValue} from '../../config/file/edits.js'
+import {type ConfigFinding, checkProfile} from '../../config/check.ts'
+import type {ProfileChanges, ProfileValue} from '../../config/file/edits.ts'
 import {
   type ConnectionFlags,
   createFlagLayer,
@@ -13,18 +13,18 @@ import {
   type SettingKey,
   secretKeys,
   settingKeys,
-} from '../../config/layers.js'
-import type {Profiles} from '../../config/profiles.js'
-import {isTable, type TomlTable} from '../../config/toml.js'
-import {amqpUriError} from '../../config/urls.js'
-import {ConfigError, ignoreError, ToolError, UsageError} from '../../lib/errors.js'
-import {findClosestMatch} from '../../lib/suggestion.js'
-import {toClause} from '../../lib/text.js'
-import type {Context} from '../../output/context.js'
-import type {Printer} from '../../output/printer.js'
-import {readSecrets} from '../../output/prompt.js'
-import {repeatable} from '../parser/flags.js'
-import {secret} from '../parser/redact_argv.js'
+} from '../../config/layers.ts'
+import type {Profiles} from '../../config/profiles.ts'
+import {isTable, type TomlTable} from '../../config/toml.ts'
+import {amqpUriError} from '../../config/urls.ts'
+import {ConfigError, ignoreError, ToolError, UsageError} from '../../lib/errors.ts'
+import {findClosestMatch} from '../../lib/suggestion.ts'
+import {toClause} from '../../lib/text.ts'
+import type {Context} from '../../output/context.ts'
+import type {Printer} from '../../output/printer.ts'
+import {readSecrets} from '../../output/prompt.ts'
+import {repeatable} from '../parser/flags.ts'
+import {secret} from '../parser/redact_argv.ts'
 
 export const settingArgs = {
   profile: Args.string({required: true, description: 'Name of the profile'}),
@@ -109,7 +109,7 @@ async function pinKubernetesCluster(
   const changedKeys = ['kubernetes', 'kube_context'].filter((key) => changes.has(key))
   if (changedKeys.length === 0) return pins
   if (changedKeys.some((key) => changes.get(key) === undefined)) return unpinKubernetesCluster(changes, saved)
-  const {readClusterIdentity, readCurrentContext} = await import('../../config/tunnels/kubernetes.js')
+  const {readClusterIdentity, readCurrentContext} = await import('../../config/tunnels/kubernetes.ts')
   const givenName = changes.get('kube_context') ?? saved.kube_context
   const name =
     givenName ||

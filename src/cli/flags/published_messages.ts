@@ -8,21 +8,21 @@ import {
   omitDeliveryCounts,
   parseProperty,
   type ReceivedMessage,
-} from '../../client/api/messages/index.js'
-import {findBinaryHeader, listUnpublishableHeaders, omitUnpublishable} from '../../client/api/messages/losses.js'
-import {describeInvalid} from '../../client/api/messages/validation.js'
-import * as queues from '../../client/api/queues/index.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {InvalidName, ignoreError, ToolError} from '../../lib/errors.js'
-import {isObject, type Json, type JsonObject, omitFields, tryParse} from '../../lib/json.js'
-import {mapConcurrently} from '../../lib/parallel.js'
-import {pluralize} from '../../lib/text.js'
-import {readDeaths} from '../../model/deaths.js'
-import {inputLimits, NotText, openInput, readBytes, readPayloadLines, readTextLines} from '../../output/input.js'
-import type {Io} from '../../output/io.js'
-import {repeatable, timeout, vhost} from '../parser/flags.js'
-import type {MessageQuery} from '../views/message_query.js'
-import {pairsFlag, parsePairs} from './pairs.js'
+} from '../../client/api/messages/index.ts'
+import {findBinaryHeader, listUnpublishableHeaders, omitUnpublishable} from '../../client/api/messages/losses.ts'
+import {describeInvalid} from '../../client/api/messages/validation.ts'
+import * as queues from '../../client/api/queues/index.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {InvalidName, ignoreError, ToolError} from '../../lib/errors.ts'
+import {isObject, type Json, type JsonObject, omitFields, tryParse} from '../../lib/json.ts'
+import {mapConcurrently} from '../../lib/parallel.ts'
+import {pluralize} from '../../lib/text.ts'
+import {readDeaths} from '../../model/deaths.ts'
+import {inputLimits, NotText, openInput, readBytes, readPayloadLines, readTextLines} from '../../output/input.ts'
+import type {Io} from '../../output/io.ts'
+import {repeatable, timeout, vhost} from '../parser/flags.ts'
+import type {MessageQuery} from '../views/message_query.ts'
+import {pairsFlag, parsePairs} from './pairs.ts'
 
 export const publishFlags = {
   ...vhost,

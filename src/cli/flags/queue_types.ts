@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 
-import {UsageError} from '../../lib/errors.js'
+import {UsageError} from '../../lib/errors.ts'
 
 const queueTypes = ['quorum', 'stream', 'classic']
 

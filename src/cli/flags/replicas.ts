@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import type {GrowOptions} from '../../client/api/queues/replicas.js'
-import {UsageError} from '../../lib/errors.js'
-import {compileBytePattern} from '../../model/byte_pattern.js'
+import type {GrowOptions} from '../../client/api/queues/replicas.ts'
+import {UsageError} from '../../lib/errors.ts'
+import {compileBytePattern} from '../../model/byte_pattern.ts'
 
 export const membershipFlag = {
   membership: Flags.string({

@@ -2,7 +2,7 @@ import {createPublicKey} from 'node:crypto'
 
 import * as Flags from '@oclif/core/flags'
 
-import {UsageError} from '../../lib/errors.js'
+import {UsageError} from '../../lib/errors.ts'
 
 export const signingKeyFlags = {
   json: Flags.string({helpValue: '<key>', summary: 'Key as JSON'}),

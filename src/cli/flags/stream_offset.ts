@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
-import {parseAgeMs, parseDateMs} from '../../lib/dates.js'
-import type {Offset} from '../../operations/messages/stream/reader.js'
+import {parseAgeMs, parseDateMs} from '../../lib/dates.ts'
+import type {Offset} from '../../operations/messages/stream/reader.ts'
 
 /** Defines --offset, the place in a stream from which to read. */
 export const offsetFlag = Flags.custom<Offset>({

@@ -1,4 +1,4 @@
-import {UsageError} from '../../lib/errors.js'
+import {UsageError} from '../../lib/errors.ts'
 
 const units = ['', 'k', 'kB', 'kiB', 'M', 'MB', 'MiB', 'G', 'GB', 'GiB']
 const createBadArgumentError = () => new UsageError('Bad argument.', 'dataError')

@@ -1,4 +1,4 @@
-import {repeatable} from '../parser/flags.js'
+import {repeatable} from '../parser/flags.ts'
 
 /** The value is the journal's checksum, so that a journal altered after the user's review is refused. */
 export const trustJournalFlag = {

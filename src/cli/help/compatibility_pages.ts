@@ -1,9 +1,9 @@
-import {groupBy} from '../../lib/collections.js'
-import {bold} from '../../output/io.js'
-import {alignColumns} from '../../output/layout.js'
-import {globalFlagGroups} from '../parser/flags.js'
-import type {FlagDefinitions} from '../parser/tokenize.js'
-import {type Bold, formatUsage} from '../parser/usage.js'
+import {groupBy} from '../../lib/collections.ts'
+import {bold} from '../../output/io.ts'
+import {alignColumns} from '../../output/layout.ts'
+import {globalFlagGroups} from '../parser/flags.ts'
+import type {FlagDefinitions} from '../parser/tokenize.ts'
+import {type Bold, formatUsage} from '../parser/usage.ts'
 import {
   describeArgument,
   formatExamples,
@@ -13,7 +13,7 @@ import {
   listSortedCommands,
   listVisibleFlags,
   settingsNote,
-} from './shared.js'
+} from './shared.ts'
 
 /** The help pages in the layout of RabbitMQ's CLI tools. */
 export const compatibilityPages: HelpPages = {

@@ -3,10 +3,10 @@
 import {readFileSync} from 'node:fs'
 import {dirname, resolve} from 'node:path'
 import {lexer, type MarkedToken, type Token, type Tokens} from 'marked'
-import {bold, type Output} from '../../output/io.js'
-import {alignColumns} from '../../output/layout.js'
-import {measureWidth, wrapText} from '../../output/width.js'
-import type {DocPage} from '../parser/doc_pages.js'
+import {bold, type Output} from '../../output/io.ts'
+import {alignColumns} from '../../output/layout.ts'
+import {measureWidth, wrapText} from '../../output/width.ts'
+import type {DocPage} from '../parser/doc_pages.ts'
 
 /** Unlike other help, a page is wrapped in a pipe too, because it usually goes to a pager. */
 const pipeWidth = 80

@@ -2,10 +2,10 @@ import type {Command} from '@oclif/core/command'
 import type {Config} from '@oclif/core/config'
 import {Help} from '@oclif/core/help'
 import type {Topic} from '@oclif/core/interfaces'
-import {createContext} from '../../output/context.js'
-import {lookUpCommand, readManifest} from '../parser/manifest.js'
-import {identifyTool} from '../parser/tools.js'
-import {rmqctlPages} from './rmqctl_pages.js'
+import {createContext} from '../../output/context.ts'
+import {lookUpCommand, readManifest} from '../parser/manifest.ts'
+import {identifyTool} from '../parser/tools.ts'
+import {rmqctlPages} from './rmqctl_pages.ts'
 
 /**
  * The `helpClass` of package.json: rmqctl's pages for the built-in commands, and oclif's for those of plugins.

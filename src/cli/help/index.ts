@@ -1,9 +1,9 @@
-import type {Io} from '../../output/io.js'
-import type {Command} from '../parser/manifest.js'
-import type {Tool} from '../parser/tools.js'
-import {compatibilityPages} from './compatibility_pages.js'
-import {rmqctlPages} from './rmqctl_pages.js'
-import type {HelpPages} from './shared.js'
+import type {Io} from '../../output/io.ts'
+import type {Command} from '../parser/manifest.ts'
+import type {Tool} from '../parser/tools.ts'
+import {compatibilityPages} from './compatibility_pages.ts'
+import {rmqctlPages} from './rmqctl_pages.ts'
+import type {HelpPages} from './shared.ts'
 
 export const getHelpPages = ({isCompatibilityMode}: Tool): HelpPages =>
   isCompatibilityMode ? compatibilityPages : rmqctlPages

@@ -1,8 +1,8 @@
 import {once} from 'node:events'
-import {shellSplit} from '../../lib/shell_split.js'
-import type {Context} from '../../output/context.js'
-import {escapeStyledForTerminal} from '../../output/terminal.js'
-import {raiseSignal} from '../../output/termination.js'
+import {shellSplit} from '../../lib/shell_split.ts'
+import type {Context} from '../../output/context.ts'
+import {escapeStyledForTerminal} from '../../output/terminal.ts'
+import {raiseSignal} from '../../output/termination.ts'
 
 /** Prints help, which has no final newline, through `$PAGER` or less on a terminal. */
 export async function printPaged({io, env}: Context, text: string): Promise<void> {
@@ -35,7 +35,7 @@ async function runPager(env: NodeJS.ProcessEnv, text: string): Promise<boolean> 
 async function startPager(env: NodeJS.ProcessEnv) {
   const [program, ...args] = shellSplit(env.PAGER ?? 'less') ?? []
   if (!program || program === 'cat') return undefined
-  const {spawnProgram, withoutOwnVariables} = await import('../../config/executables.js')
+  const {spawnProgram, withoutOwnVariables} = await import('../../config/executables.ts')
   // As in git: quit if the text fits (F), show bold text (R), and leave the text on the screen (X).
   const pagerEnv = {LESS: 'FRX', ...withoutOwnVariables(env)}
   const pager = spawnProgram(program, args, {env: pagerEnv, stdio: ['pipe', 'inherit', 'inherit']})

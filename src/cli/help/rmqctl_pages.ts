@@ -1,28 +1,28 @@
-import {listEffectiveSettings} from '../../config/effective.js'
-import {readLayers} from '../../config/sources.js'
-import {findUrls} from '../../config/target.js'
-import {groupBy} from '../../lib/collections.js'
-import {type ExitName, exitCodes, ToolError} from '../../lib/errors.js'
-import type {Context} from '../../output/context.js'
+import {listEffectiveSettings} from '../../config/effective.ts'
+import {readLayers} from '../../config/sources.ts'
+import {findUrls} from '../../config/target.ts'
+import {groupBy} from '../../lib/collections.ts'
+import {type ExitName, exitCodes, ToolError} from '../../lib/errors.ts'
+import type {Context} from '../../output/context.ts'
 import {
   type DescriptionListItem,
   findDescriptionColumn,
   formatDescriptionList,
   formatParagraph,
   getWrapWidth,
-} from '../../output/description_list.js'
-import {bold, type Output} from '../../output/io.js'
-import {listPluginCommands} from '../oclif/plugins.js'
-import {type DocPage, docSections, formatSeeAlso, listDocPages, readTitle} from '../parser/doc_pages.js'
-import {connectionFlags, generalFlags, yesFlag} from '../parser/flags.js'
-import {commandGroups, compareHeadings, groupOf, helpPages, sectionOf} from '../parser/help_groups.js'
-import type {Invocation} from '../parser/invocation.js'
-import type {Command} from '../parser/manifest.js'
-import type {FlagDefinitions} from '../parser/tokenize.js'
-import {describeTopic, getToolName} from '../parser/tools.js'
-import {formatUsageLine} from '../parser/usage.js'
-import {parseGlobalFlags} from '../parser/values.js'
-import {flagsWithoutVariable} from '../parser/variables.js'
+} from '../../output/description_list.ts'
+import {bold, type Output} from '../../output/io.ts'
+import {listPluginCommands} from '../oclif/plugins.ts'
+import {type DocPage, docSections, formatSeeAlso, listDocPages, readTitle} from '../parser/doc_pages.ts'
+import {connectionFlags, generalFlags, yesFlag} from '../parser/flags.ts'
+import {commandGroups, compareHeadings, groupOf, helpPages, sectionOf} from '../parser/help_groups.ts'
+import type {Invocation} from '../parser/invocation.ts'
+import type {Command} from '../parser/manifest.ts'
+import type {FlagDefinitions} from '../parser/tokenize.ts'
+import {describeTopic, getToolName} from '../parser/tools.ts'
+import {formatUsageLine} from '../parser/usage.ts'
+import {parseGlobalFlags} from '../parser/values.ts'
+import {flagsWithoutVariable} from '../parser/variables.ts'
 import {
   describeArgument,
   describeFlag,
@@ -33,7 +33,7 @@ import {
   type HelpTopic,
   listSortedCommands,
   listVisibleFlags,
-} from './shared.js'
+} from './shared.ts'
 
 const mainExamples = [
   'rmqctl config add prod url=https://mq:15671 username=alice --prompt password',
@@ -125,7 +125,7 @@ export async function formatPage(invocation: HelpTopic, name: string, stream: Ou
   if (helpPages.includes(name)) return formatNamedPage(invocation, stream, name) + formatSeeAlso(pages, name)
   const page = pages.find((each) => each.name === name || each.fullName === name)
   if (!page) return undefined
-  const {DocFormatter} = await import('./doc_formatter.js')
+  const {DocFormatter} = await import('./doc_formatter.ts')
   return new DocFormatter(page.file, pages, stream).format() + formatSeeAlso(pages, name)
 }
 

@@ -1,11 +1,11 @@
-import {adaptQuotes} from '../../lib/shell_quote.js'
-import type {Context} from '../../output/context.js'
-import type {Output} from '../../output/io.js'
-import type {Invocation} from '../parser/invocation.js'
-import {type Command, listCommands, type Manifest} from '../parser/manifest.js'
-import type {ManifestEntry, ManifestFlag} from '../parser/manifest_entry.js'
-import type {Tool} from '../parser/tools.js'
-import {flagsWithoutVariable} from '../parser/variables.js'
+import {adaptQuotes} from '../../lib/shell_quote.ts'
+import type {Context} from '../../output/context.ts'
+import type {Output} from '../../output/io.ts'
+import type {Invocation} from '../parser/invocation.ts'
+import {type Command, listCommands, type Manifest} from '../parser/manifest.ts'
+import type {ManifestEntry, ManifestFlag} from '../parser/manifest_entry.ts'
+import type {Tool} from '../parser/tools.ts'
+import {flagsWithoutVariable} from '../parser/variables.ts'
 
 /** The tool and the topic whose commands a help page lists. */
 export type HelpTopic = Pick<Invocation, 'manifest' | 'tool' | 'topic'>

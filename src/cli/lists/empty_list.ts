@@ -1,11 +1,11 @@
-import {describeMissingAccess} from '../../client/api/session/access.js'
-import * as session from '../../client/api/session/index.js'
-import {withNameSuggestion} from '../../client/api/vhosts/access.js'
-import * as vhosts from '../../client/api/vhosts/index.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {ignoreError, ToolError} from '../../lib/errors.js'
-import {mapInOrder} from '../../lib/parallel.js'
-import type {ConnectedCommand} from '../connection/connected_command.js'
+import {describeMissingAccess} from '../../client/api/session/access.ts'
+import * as session from '../../client/api/session/index.ts'
+import {withNameSuggestion} from '../../client/api/vhosts/access.ts'
+import * as vhosts from '../../client/api/vhosts/index.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {ignoreError, ToolError} from '../../lib/errors.ts'
+import {mapInOrder} from '../../lib/parallel.ts'
+import type {ConnectedCommand} from '../connection/connected_command.ts'
 
 const maxVhostsToSearch = 20
 

@@ -1,8 +1,8 @@
-import {listHidden} from '../../client/api/consumers.js'
-import {whoami} from '../../client/api/session/index.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {ignoreError, StatisticsDisabled, ToolError} from '../../lib/errors.js'
-import type {Condition} from '../views/conditions.js'
+import {listHidden} from '../../client/api/consumers.ts'
+import {whoami} from '../../client/api/session/index.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {ignoreError, StatisticsDisabled, ToolError} from '../../lib/errors.ts'
+import type {Condition} from '../views/conditions.ts'
 
 interface ClientSelection {
   kind: 'connection' | 'channel'

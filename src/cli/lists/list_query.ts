@@ -1,8 +1,8 @@
 import type {FlagInput, InferredFlags} from '@oclif/core/interfaces'
-import {compareBytes, selectByteComparator} from '../../lib/byte_order.js'
-import {isNumber, type Term} from '../../lib/erlang/term.js'
-import {UsageError} from '../../lib/errors.js'
-import {formatCell} from '../../output/cell.js'
+import {compareBytes, selectByteComparator} from '../../lib/byte_order.ts'
+import {isNumber, type Term} from '../../lib/erlang/term.ts'
+import {UsageError} from '../../lib/errors.ts'
+import {formatCell} from '../../output/cell.ts'
 import {
   type Column,
   type Columns,
@@ -15,10 +15,10 @@ import {
   readCell,
   readKnownCell,
   vhostColumn,
-} from '../../output/columns.js'
-import type {listFlags} from '../parser/flags.js'
-import {parseSelection, type Selection} from '../views/conditions.js'
-import type {UnknownRow} from './unknown_rows.js'
+} from '../../output/columns.ts'
+import type {listFlags} from '../parser/flags.ts'
+import {parseSelection, type Selection} from '../views/conditions.ts'
+import type {UnknownRow} from './unknown_rows.ts'
 
 /** The static members of a `ListCommand` that define its columns and its order. */
 interface ListDefinition {

@@ -1,9 +1,9 @@
-import {fetchListedCounts} from '../../client/api/consumers.js'
-import * as queues from '../../client/api/queues/index.js'
-import * as session from '../../client/api/session/index.js'
-import {withZeroRates} from '../../client/api/statistics.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {prefetch} from '../../lib/parallel.js'
+import {fetchListedCounts} from '../../client/api/consumers.ts'
+import * as queues from '../../client/api/queues/index.ts'
+import * as session from '../../client/api/session/index.ts'
+import {withZeroRates} from '../../client/api/statistics.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {prefetch} from '../../lib/parallel.ts'
 
 /**
  * Lists queues, and adds what `queueColumns` need but `GET /api/queues` omits: new consumers, rates of 0 and leaders.

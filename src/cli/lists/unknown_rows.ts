@@ -1,6 +1,6 @@
-import {formatCount} from '../../lib/numbers.js'
-import {selectPlural} from '../../lib/text.js'
-import type {Io} from '../../output/io.js'
+import {formatCount} from '../../lib/numbers.ts'
+import {selectPlural} from '../../lib/text.ts'
+import type {Io} from '../../output/io.ts'
 
 /** An object whose value in a column that is tested or sorted by is unknown. */
 export interface UnknownRow {

@@ -3,9 +3,9 @@ import type {Config} from '@oclif/core/config'
 import * as Flags from '@oclif/core/flags'
 import {loadHelpClass} from '@oclif/core/help'
 import {parse} from '@oclif/core/parser'
-import {isDryRunSet} from '../../config/layers.js'
-import {UsageError} from '../../lib/errors.js'
-import {removeOclifVariables, withOclifVariables} from './config.js'
+import {isDryRunSet} from '../../config/layers.ts'
+import {UsageError} from '../../lib/errors.ts'
+import {removeOclifVariables, withOclifVariables} from './config.ts'
 
 /** The commands of the oclif plugins that package.json names. A built-in command of the same name wins. */
 export const listPluginCommands = (config: Config): Command.Loadable[] =>

@@ -1,11 +1,11 @@
-import {ConfigError} from '../../lib/errors.js'
-import {assertTrusted} from '../../lib/file_owners.js'
-import {readTextFileSync} from '../../output/input.js'
-import type {Io} from '../../output/io.js'
-import {getFlagDefinitions} from './flags.js'
-import {type Invocation, parseCommandLine} from './invocation.js'
-import {loadCommand, lookUpCommand} from './manifest.js'
-import {parseTokens, tokenize} from './tokenize.js'
+import {ConfigError} from '../../lib/errors.ts'
+import {assertTrusted} from '../../lib/file_owners.ts'
+import {readTextFileSync} from '../../output/input.ts'
+import type {Io} from '../../output/io.ts'
+import {getFlagDefinitions} from './flags.ts'
+import {type Invocation, parseCommandLine} from './invocation.ts'
+import {loadCommand, lookUpCommand} from './manifest.ts'
+import {parseTokens, tokenize} from './tokenize.ts'
 
 /**
  * Expands a user's alias as rabbitmqctl does: only if no command has the name, and not recursively. Flags before the

@@ -1,5 +1,5 @@
-import {ToolError} from '../../lib/errors.js'
-import type {Io} from '../../output/io.js'
+import {ToolError} from '../../lib/errors.ts'
+import type {Io} from '../../output/io.ts'
 
 /**
  * Rejects single-quoted arguments before `--`, because Windows' cmd.exe passes such quotes on literally. Removing the quotes

@@ -1,4 +1,4 @@
-import {findClosestMatch} from '../../lib/suggestion.js'
+import {findClosestMatch} from '../../lib/suggestion.ts'
 
 /** Other names for each column, from the management UI, the API, `top` and other lists. The first that fits wins. */
 const foreignNames: Record<string, string> = {

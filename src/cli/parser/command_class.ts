@@ -1,7 +1,7 @@
 import type {Command} from '@oclif/core/command'
 import type {Config} from '@oclif/core/config'
-import type {FormatterName} from '../../output/formatters/index.js'
-import type {Options} from './tokenize.js'
+import type {FormatterName} from '../../output/formatters/index.ts'
+import type {Options} from './tokenize.ts'
 
 export interface Runnable extends Command {
   /** Checks the command line without running it. @throws UsageError */

@@ -1,8 +1,8 @@
-import {findMisspelled, isMisspelling} from '../../lib/spelling.js'
-import {listPageNames} from './doc_pages.js'
-import type {Invocation} from './invocation.js'
-import {type Command, listCommands} from './manifest.js'
-import {getToolName} from './tools.js'
+import {findMisspelled, isMisspelling} from '../../lib/spelling.ts'
+import {listPageNames} from './doc_pages.ts'
+import type {Invocation} from './invocation.ts'
+import {type Command, listCommands} from './manifest.ts'
+import {getToolName} from './tools.ts'
 
 /** The commands to suggest for names from rabbitmqadmin v2 and for common guesses. The first match wins. */
 const equivalents: ReadonlyArray<[guess: RegExp, commandLine: string]> = [

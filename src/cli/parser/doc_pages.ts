@@ -2,8 +2,8 @@
 
 import {existsSync, readdirSync, readFileSync} from 'node:fs'
 import {basename, join} from 'node:path'
-import {helpPages} from './help_groups.js'
-import type {Invocation} from './invocation.js'
+import {helpPages} from './help_groups.ts'
+import type {Invocation} from './invocation.ts'
 
 /** The directories of `docs` whose files are help pages. `rmqctl help SECTION` lists the pages in one directory. */
 export const docSections: readonly string[] = ['guides', 'reference']

@@ -1,7 +1,7 @@
-import type {Context} from '../../output/context.js'
-import {expandAlias} from './aliases.js'
-import {type CommandLine, type Invocation, lastValue, type Program, parseCommandLine} from './invocation.js'
-import {loadCommand, lookUpCommand} from './manifest.js'
+import type {Context} from '../../output/context.ts'
+import {expandAlias} from './aliases.ts'
+import {type CommandLine, type Invocation, lastValue, type Program, parseCommandLine} from './invocation.ts'
+import {loadCommand, lookUpCommand} from './manifest.ts'
 
 /**
  * Loads the command that a command line names, directly or through an alias. Only the global flags are known yet.

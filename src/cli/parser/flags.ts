@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import type {ArgInput, FlagInput} from '@oclif/core/interfaces'
-import {mapValues} from '../../lib/collections.js'
+import {mapValues} from '../../lib/collections.ts'
 
 /** Defines a flag that may be repeated, with one value each time. */
 export const repeatable = (options: {helpValue: string; summary: string; exclusive?: string[]; dependsOn?: string[]}) =>

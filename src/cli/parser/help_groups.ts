@@ -1,4 +1,4 @@
-import type {Command} from './manifest.js'
+import type {Command} from './manifest.ts'
 
 /** The pages of `rmqctl help GROUP`, each with a pattern for the headings that it shows. */
 export const commandGroups: [name: string, summary: string, headings: RegExp][] = [

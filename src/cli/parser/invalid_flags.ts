@@ -1,11 +1,11 @@
-import {ToolError, UsageError} from '../../lib/errors.js'
-import {redactSecrets} from '../../lib/redact.js'
-import {findMisspelled} from '../../lib/spelling.js'
-import {globalFlags} from './flags.js'
-import type {Invocation} from './invocation.js'
-import {formatParseReason} from './oclif_errors.js'
-import {findSecretArg, isFlagVisible, redactCommandLine} from './redact_argv.js'
-import {type FlagDefinitions, type InvalidFlag, type ParsedTokens, parseTokens, resolveFlagName} from './tokenize.js'
+import {ToolError, UsageError} from '../../lib/errors.ts'
+import {redactSecrets} from '../../lib/redact.ts'
+import {findMisspelled} from '../../lib/spelling.ts'
+import {globalFlags} from './flags.ts'
+import type {Invocation} from './invocation.ts'
+import {formatParseReason} from './oclif_errors.ts'
+import {findSecretArg, isFlagVisible, redactCommandLine} from './redact_argv.ts'
+import {type FlagDefinitions, type InvalidFlag, type ParsedTokens, parseTokens, resolveFlagName} from './tokenize.ts'
 
 /** What users may type instead of each rmqctl flag: its names in rabbitmqadmin, kubectl and curl, and common guesses. */
 const foreignSpellings: Record<string, string[]> = {

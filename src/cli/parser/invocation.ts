@@ -1,7 +1,7 @@
-import {globalFlags} from './flags.js'
-import type {LoadedCommand, Manifest} from './manifest.js'
-import {type Options, type ParsedTokens, parseTokens, type Token, tokenize} from './tokenize.js'
-import type {Tool} from './tools.js'
+import {globalFlags} from './flags.ts'
+import type {LoadedCommand, Manifest} from './manifest.ts'
+import {type Options, type ParsedTokens, parseTokens, type Token, tokenize} from './tokenize.ts'
+import type {Tool} from './tools.ts'
 
 /** A command line in which only the global flags have been parsed, because the command is not known yet. */
 export interface CommandLine extends ParsedTokens {

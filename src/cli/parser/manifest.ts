@@ -1,8 +1,8 @@
 import type {Command as OclifCommand} from '@oclif/core/command'
 import type {Config} from '@oclif/core/config'
-import type {CommandClass} from './command_class.js'
-import {describeCommand, type ManifestEntry} from './manifest_entry.js'
-import type {Tool} from './tools.js'
+import type {CommandClass} from './command_class.ts'
+import {describeCommand, type ManifestEntry} from './manifest_entry.ts'
+import type {Tool} from './tools.ts'
 
 /** The built-in commands of every topic, from `oclif.manifest.json`. */
 export interface Manifest {

@@ -1,8 +1,8 @@
 import type {Command} from '@oclif/core/command'
-import {mapValues} from '../../lib/collections.js'
-import type {ExitName} from '../../lib/errors.js'
-import type {Effect} from './command_class.js'
-import {extensionHelpGroup} from './flags.js'
+import {mapValues} from '../../lib/collections.ts'
+import type {ExitName} from '../../lib/errors.ts'
+import type {Effect} from './command_class.ts'
+import {extensionHelpGroup} from './flags.ts'
 
 /** The static members of a command that oclif copies into its manifest. */
 interface CommandStatics {

@@ -1,7 +1,7 @@
-import {UsageError} from '../../lib/errors.js'
-import type {CommandClass} from './command_class.js'
-import type {Invocation} from './invocation.js'
-import type {Token} from './tokenize.js'
+import {UsageError} from '../../lib/errors.ts'
+import type {CommandClass} from './command_class.ts'
+import type {Invocation} from './invocation.ts'
+import type {Token} from './tokenize.ts'
 
 /** Whether there is `--formatter nagios`. It reads the tokens, because the rest of the command line may be invalid. */
 export function isNagiosMode(tokens: readonly Token[]): boolean {

@@ -1,7 +1,7 @@
 import {stripVTControlCharacters} from 'node:util'
-import {AlreadyReported, exitCodes, ToolError, toExitName, UsageError} from '../../lib/errors.js'
-import {isSecretName, redactSecrets} from '../../lib/redact.js'
-import {toClause} from '../../lib/text.js'
+import {AlreadyReported, exitCodes, ToolError, toExitName, UsageError} from '../../lib/errors.ts'
+import {isSecretName, redactSecrets} from '../../lib/redact.ts'
+import {toClause} from '../../lib/text.ts'
 
 /**
  * Patterns for the error messages of oclif's parser, each with the sentence that rmqctl prints instead. oclif's errors have

@@ -1,7 +1,7 @@
 import type {ArgInput} from '@oclif/core/interfaces'
-import {isFlag, isSecretName, redactArgv, redactSecrets} from '../../lib/redact.js'
-import {getFlagDefinitions, globalFlags} from './flags.js'
-import type {Invocation} from './invocation.js'
+import {isFlag, isSecretName, redactArgv, redactSecrets} from '../../lib/redact.ts'
+import {getFlagDefinitions, globalFlags} from './flags.ts'
+import type {Invocation} from './invocation.ts'
 
 /** Redacts the name of an unknown command if it may be a secret, such as the password after a misspelt flag. */
 export const redactCommandName = (name: string, argv: readonly string[]): string =>

@@ -1,7 +1,7 @@
-import {UsageError} from '../../lib/errors.js'
-import {compileUnicodePattern, findCatchAllProblem} from '../../lib/patterns.js'
-import {compileFilterPattern} from '../../model/byte_pattern.js'
-import type {Options} from './tokenize.js'
+import {UsageError} from '../../lib/errors.ts'
+import {compileUnicodePattern, findCatchAllProblem} from '../../lib/patterns.ts'
+import {compileFilterPattern} from '../../model/byte_pattern.ts'
+import type {Options} from './tokenize.ts'
 
 interface SelectorSyntax {
   /** Matches the text before the regular expression, such as `name~`. A value without it contains none. */

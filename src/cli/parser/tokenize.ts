@@ -1,5 +1,5 @@
 import type {FlagInput, OptionFlag} from '@oclif/core/interfaces'
-import {isFlag} from '../../lib/redact.js'
+import {isFlag} from '../../lib/redact.ts'
 
 export type FlagDefinitions = FlagInput
 

@@ -1,5 +1,5 @@
-import type {Command} from './manifest.js'
-import type {Tool} from './tools.js'
+import type {Command} from './manifest.ts'
+import type {Tool} from './tools.ts'
 
 /** Makes a heading bold on a terminal. */
 export type Bold = (heading: string) => string

@@ -1,6 +1,6 @@
-import {toConnectionArgs} from '../../config/connection_args.js'
-import {readProfiles} from '../../config/profiles.js'
-import {isAddressKey} from '../../config/target.js'
+import {toConnectionArgs} from '../../config/connection_args.ts'
+import {readProfiles} from '../../config/profiles.ts'
+import {isAddressKey} from '../../config/target.ts'
 import {
   ConfigError,
   ConnectionRefused,
@@ -9,24 +9,24 @@ import {
   type ToolError,
   UnknownColumns,
   type UsageError,
-} from '../../lib/errors.js'
-import {redactSecrets} from '../../lib/redact.js'
-import {shellJoin, shellQuote} from '../../lib/shell_quote.js'
-import {formatList} from '../../lib/text.js'
-import {suggestMatch} from '../../lib/wildcards.js'
-import type {Context} from '../../output/context.js'
-import {formatParagraph, getWrapWidth} from '../../output/description_list.js'
-import type {Output} from '../../output/io.js'
-import {escapeLineForTerminal} from '../../output/terminal.js'
-import {suggestColumn} from './column_suggestions.js'
-import {suggestCommand} from './command_suggestions.js'
-import {globalFlags} from './flags.js'
-import {suggestFlag} from './invalid_flags.js'
-import type {Invocation} from './invocation.js'
-import {lastValue} from './invocation.js'
-import {listCommands} from './manifest.js'
-import {type Options, resolveFlagName} from './tokenize.js'
-import {formatUsageLine} from './usage.js'
+} from '../../lib/errors.ts'
+import {redactSecrets} from '../../lib/redact.ts'
+import {shellJoin, shellQuote} from '../../lib/shell_quote.ts'
+import {formatList} from '../../lib/text.ts'
+import {suggestMatch} from '../../lib/wildcards.ts'
+import type {Context} from '../../output/context.ts'
+import {formatParagraph, getWrapWidth} from '../../output/description_list.ts'
+import type {Output} from '../../output/io.ts'
+import {escapeLineForTerminal} from '../../output/terminal.ts'
+import {suggestColumn} from './column_suggestions.ts'
+import {suggestCommand} from './command_suggestions.ts'
+import {globalFlags} from './flags.ts'
+import {suggestFlag} from './invalid_flags.ts'
+import type {Invocation} from './invocation.ts'
+import {lastValue} from './invocation.ts'
+import {listCommands} from './manifest.ts'
+import {type Options, resolveFlagName} from './tokenize.ts'
+import {formatUsageLine} from './usage.ts'
 
 /** This module formats rmqctl's own usage errors, with advice. Compatibility mode prints those of rabbitmqctl instead. */
 

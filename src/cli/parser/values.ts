@@ -1,10 +1,10 @@
 import type {ArgInput, FlagInput} from '@oclif/core/interfaces'
 import {parse} from '@oclif/core/parser'
-import {UsageError} from '../../lib/errors.js'
-import {type CommandDefinition, connectionFlags, globalFlags} from './flags.js'
-import type {Invocation} from './invocation.js'
-import {formatParseReason} from './oclif_errors.js'
-import type {Options} from './tokenize.js'
+import {UsageError} from '../../lib/errors.ts'
+import {type CommandDefinition, connectionFlags, globalFlags} from './flags.ts'
+import type {Invocation} from './invocation.ts'
+import {formatParseReason} from './oclif_errors.ts'
+import type {Options} from './tokenize.ts'
 
 /** This is put before a value such as `-secret`, which oclif would take for another flag. */
 const escapePrefix = '\0'

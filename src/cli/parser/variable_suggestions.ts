@@ -1,4 +1,4 @@
-import {findMisspelled} from '../../lib/spelling.js'
+import {findMisspelled} from '../../lib/spelling.ts'
 
 /** The names that people guess for each environment variable, all without the prefix `RMQCTL_`. */
 const guessedNames: Record<string, string> = {

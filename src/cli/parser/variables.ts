@@ -1,10 +1,10 @@
-import {isDryRunSet, settingKeys, settingSpecs} from '../../config/layers.js'
-import type {Context} from '../../output/context.js'
-import type {Io} from '../../output/io.js'
-import type {CommandClass} from './command_class.js'
-import type {CommandInvocation} from './invocation.js'
-import type {Options} from './tokenize.js'
-import {suggestVariable} from './variable_suggestions.js'
+import {isDryRunSet, settingKeys, settingSpecs} from '../../config/layers.ts'
+import type {Context} from '../../output/context.ts'
+import type {Io} from '../../output/io.ts'
+import type {CommandClass} from './command_class.ts'
+import type {CommandInvocation} from './invocation.ts'
+import type {Options} from './tokenize.ts'
+import {suggestVariable} from './variable_suggestions.ts'
 
 /** The global flags that the help lists as having no environment variable. */
 export const flagsWithoutVariable = [

@@ -1,11 +1,11 @@
-import {ignoreNotFound} from '../../client/broker_errors.js'
-import {NothingChanged, ToolError} from '../../lib/errors.js'
-import {pluralize} from '../../lib/text.js'
-import {describeMessages} from '../../model/queue_counts.js'
-import {preflight} from '../../operations/preflight.js'
-import {type AbortedItem, abortRuns} from '../../operations/replace/abort.js'
-import {describeJournal, quoteName, readJournals, stoppedShovelsWarning} from '../../operations/replace/journal.js'
-import {reconstructJournal} from '../../operations/replace/lost_journal.js'
+import {ignoreNotFound} from '../../client/broker_errors.ts'
+import {NothingChanged, ToolError} from '../../lib/errors.ts'
+import {pluralize} from '../../lib/text.ts'
+import {describeMessages} from '../../model/queue_counts.ts'
+import {preflight} from '../../operations/preflight.ts'
+import {type AbortedItem, abortRuns} from '../../operations/replace/abort.ts'
+import {describeJournal, quoteName, readJournals, stoppedShovelsWarning} from '../../operations/replace/journal.ts'
+import {reconstructJournal} from '../../operations/replace/lost_journal.ts'
 import {
   findTrustProblem,
   inspectRun,
@@ -13,10 +13,10 @@ import {
   type RunSelection,
   selectsRun,
   type UnfinishedRun,
-} from '../../operations/replace/recovery.js'
-import {fromJson} from '../../output/columns.js'
-import type {Io} from '../../output/io.js'
-import type {ConnectedCommand} from '../connection/connected_command.js'
+} from '../../operations/replace/recovery.ts'
+import {fromJson} from '../../output/columns.ts'
+import type {Io} from '../../output/io.ts'
+import type {ConnectedCommand} from '../connection/connected_command.ts'
 
 interface AbortOptions {
   selection: RunSelection

@@ -1,10 +1,10 @@
-import {clock} from '../../lib/clock.js'
-import {formatApproximateDuration} from '../../lib/numbers.js'
-import {concurrency} from '../../lib/parallel.js'
-import {pluralize} from '../../lib/text.js'
-import {describeItem} from '../../operations/definitions/load/naming.js'
-import type {Outcomes} from '../../operations/definitions/plan/outcomes.js'
-import type {Change} from '../../operations/definitions/plan/plan.js'
+import {clock} from '../../lib/clock.ts'
+import {formatApproximateDuration} from '../../lib/numbers.ts'
+import {concurrency} from '../../lib/parallel.ts'
+import {pluralize} from '../../lib/text.ts'
+import {describeItem} from '../../operations/definitions/load/naming.ts'
+import type {Outcomes} from '../../operations/definitions/plan/outcomes.ts'
+import type {Change} from '../../operations/definitions/plan/plan.ts'
 
 /** How long to observe replacements before estimating the time left from their rate. */
 const minSampleMs = 3000

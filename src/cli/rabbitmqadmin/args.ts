@@ -1,11 +1,11 @@
-import {assertNoNewline} from '../../client/api/session/index.js'
-import {path} from '../../client/http/path.js'
-import {isObject, type Json} from '../../lib/json.js'
-import {redactSecrets} from '../../lib/redact.js'
-import {parseUserJson} from '../../lib/user_json.js'
-import {AdminUsageError} from './errors.js'
-import type {CommandSyntax} from './resources.js'
-import type {CommandSettings} from './session.js'
+import {assertNoNewline} from '../../client/api/session/index.ts'
+import {path} from '../../client/http/path.ts'
+import {isObject, type Json} from '../../lib/json.ts'
+import {redactSecrets} from '../../lib/redact.ts'
+import {parseUserJson} from '../../lib/user_json.ts'
+import {AdminUsageError} from './errors.ts'
+import type {CommandSyntax} from './resources.ts'
+import type {CommandSettings} from './session.ts'
 
 /** The JSON body of a rabbitmqadmin request: the command's `name=value` arguments, plus the defaults of the omitted ones. */
 export type AdminRequestBody = Record<string, Json>

@@ -1,6 +1,6 @@
-import {adminFlags} from './flags.js'
-import {formatNames} from './formats.js'
-import {changesByVerb, listingsByVerb} from './resources.js'
+import {adminFlags} from './flags.ts'
+import {formatNames} from './formats.ts'
+import {changesByVerb, listingsByVerb} from './resources.ts'
 
 export function generateCompletionScript(commands: readonly string[]): string {
   const nouns = {...listingsByVerb, ...changesByVerb}

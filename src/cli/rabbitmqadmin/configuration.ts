@@ -1,9 +1,9 @@
 import {statSync} from 'node:fs'
 import {join} from 'node:path'
-import {IniError, parseIni, readSection} from '../../config/rabbitmqadmin/ini.js'
-import {readTextFileSync} from '../../output/input.js'
-import {AdminCommandError, AdminUsageError, throwFileError} from './errors.js'
-import {type AdminSettingKey, type AdminSettingValues, adminFlags} from './flags.js'
+import {IniError, parseIni, readSection} from '../../config/rabbitmqadmin/ini.ts'
+import {readTextFileSync} from '../../output/input.ts'
+import {AdminCommandError, AdminUsageError, throwFileError} from './errors.ts'
+import {type AdminSettingKey, type AdminSettingValues, adminFlags} from './flags.ts'
 
 export interface AdminConfiguration {
   file: string | undefined

@@ -1,4 +1,4 @@
-import {formatRetryAdvice} from '../../client/http/unknown_outcomes.js'
+import {formatRetryAdvice} from '../../client/http/unknown_outcomes.ts'
 import {
   rabbitmqadminExitCodes as exitCodes,
   HttpError,
@@ -7,7 +7,7 @@ import {
   TimedOut,
   ToolError,
   UnknownOutcome,
-} from '../../lib/errors.js'
+} from '../../lib/errors.ts'
 
 /** The failure of a rabbitmqadmin command. It is printed as `*** MESSAGE`, as in rabbitmqadmin v1. */
 export class AdminCommandError extends Error {

@@ -1,4 +1,4 @@
-import {AdminFlagError} from './errors.js'
+import {AdminFlagError} from './errors.ts'
 
 interface FlagDefinition {
   short?: string

@@ -1,7 +1,7 @@
-import {compareBytes} from '../../lib/byte_order.js'
-import {isObject, type Json, type JsonObject, stringify} from '../../lib/json.js'
-import {AdminUsageError} from './errors.js'
-import {dumps, dumpsPretty, pythonStr} from './python.js'
+import {compareBytes} from '../../lib/byte_order.ts'
+import {isObject, type Json, type JsonObject, stringify} from '../../lib/json.ts'
+import {AdminUsageError} from './errors.ts'
+import {dumps, dumpsPretty, pythonStr} from './python.ts'
 
 /** A list as rows of text. A cell is `null` if the broker returned `null`, and an empty string if the field is missing. */
 interface AdminTable {

@@ -1,6 +1,6 @@
-import {AdminUsageError} from './errors.js'
-import {adminFlags} from './flags.js'
-import {type CommandSyntax, changesByVerb, getSyntax, listingsByVerb, publishSyntax} from './resources.js'
+import {AdminUsageError} from './errors.ts'
+import {adminFlags} from './flags.ts'
+import {type CommandSyntax, changesByVerb, getSyntax, listingsByVerb, publishSyntax} from './resources.ts'
 
 /** Returns the page for `help`, `help subcommands` or `help config`. */
 export function formatHelp([topic, ...extraArgs]: readonly string[]): string {

@@ -1,16 +1,16 @@
 import type {Config} from '@oclif/core/config'
-import {isDryRunSet} from '../../config/layers.js'
-import {exitCodes, isPartialFailure, ToolError} from '../../lib/errors.js'
-import {redactSecrets} from '../../lib/redact.js'
-import type {Context} from '../../output/context.js'
-import type {Io} from '../../output/io.js'
-import {commands} from './commands.js'
-import {generateCompletionScript} from './completion.js'
-import {isEnabled, loadConfiguration} from './configuration.js'
-import {AdminCommandError, AdminUsageError, IncompleteResultError, translateFlagNames} from './errors.js'
-import {parseAdminCommandLine} from './flags.js'
-import {formatFlagHelp, formatHelp} from './help.js'
-import {AdminSession} from './session.js'
+import {isDryRunSet} from '../../config/layers.ts'
+import {exitCodes, isPartialFailure, ToolError} from '../../lib/errors.ts'
+import {redactSecrets} from '../../lib/redact.ts'
+import type {Context} from '../../output/context.ts'
+import type {Io} from '../../output/io.ts'
+import {commands} from './commands.ts'
+import {generateCompletionScript} from './completion.ts'
+import {isEnabled, loadConfiguration} from './configuration.ts'
+import {AdminCommandError, AdminUsageError, IncompleteResultError, translateFlagNames} from './errors.ts'
+import {parseAdminCommandLine} from './flags.ts'
+import {formatFlagHelp, formatHelp} from './help.ts'
+import {AdminSession} from './session.ts'
 
 /** The RabbitMQ version whose rabbitmqadmin is emulated. */
 const version = '4.0.5'
@@ -23,7 +23,7 @@ export async function runRabbitmqadmin(context: Context, argv: readonly string[]
   } catch (error) {
     const exitCode = reportFailure(context.io, error)
     if (!(error instanceof AdminUsageError)) return exitCode
-    const {describeVersion2} = await import('./version_2.js')
+    const {describeVersion2} = await import('./version_2.ts')
     const note = describeVersion2(removeScriptName(argv), config)
     if (note) context.io.errorVerbatim(note)
     return exitCode

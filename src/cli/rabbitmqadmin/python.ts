@@ -1,6 +1,6 @@
-import {sortEntries} from '../../lib/byte_order.js'
-import {Float} from '../../lib/float.js'
-import {isObject, type Json} from '../../lib/json.js'
+import {sortEntries} from '../../lib/byte_order.ts'
+import {Float} from '../../lib/float.ts'
+import {isObject, type Json} from '../../lib/json.ts'
 
 /** Formats a value as Python's `str` does: `True`, `None`, `0.0`, `1e-05`. */
 export function pythonStr(value: Json): string {

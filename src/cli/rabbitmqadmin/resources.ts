@@ -1,4 +1,4 @@
-import type {Json} from '../../lib/json.js'
+import type {Json} from '../../lib/json.ts'
 
 /** The `name=value` arguments that a command takes. */
 export interface CommandSyntax {

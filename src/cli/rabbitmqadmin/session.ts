@@ -1,9 +1,9 @@
-import type {HttpClient} from '../../client/http/client.js'
-import {summarizeChanges} from '../../client/http/unknown_outcomes.js'
-import type {Context} from '../../output/context.js'
-import {type AdminConfiguration, isEnabled} from './configuration.js'
-import {openConnection} from './connection.js'
-import {AdminCommandError, translateError} from './errors.js'
+import type {HttpClient} from '../../client/http/client.ts'
+import {summarizeChanges} from '../../client/http/unknown_outcomes.ts'
+import type {Context} from '../../output/context.ts'
+import {type AdminConfiguration, isEnabled} from './configuration.ts'
+import {openConnection} from './connection.ts'
+import {AdminCommandError, translateError} from './errors.ts'
 
 /** The settings that control what a command does and prints, not how it connects. */
 export interface CommandSettings {
@@ -29,11 +29,15 @@ function parseDepth(text = '1'): number {
 
 /** A connection to a broker, with the settings and the error reporting of rabbitmqadmin. */
 export class AdminSession {
-  private constructor(
-    readonly context: Context,
-    readonly client: HttpClient,
-    readonly settings: CommandSettings,
-  ) {}
+  readonly context: Context
+  readonly client: HttpClient
+  readonly settings: CommandSettings
+
+  private constructor(context: Context, client: HttpClient, settings: CommandSettings) {
+    this.context = context
+    this.client = client
+    this.settings = settings
+  }
 
   static async connect(configuration: AdminConfiguration, context: Context): Promise<AdminSession> {
     const {client, vhost, requestTimeout} = await openConnection(configuration, context)

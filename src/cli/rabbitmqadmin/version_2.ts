@@ -1,8 +1,8 @@
 import type {Config} from '@oclif/core/config'
-import {suggestCommand} from '../parser/command_suggestions.js'
-import {readManifest} from '../parser/manifest.js'
-import {identifyTool} from '../parser/tools.js'
-import {commands} from './commands.js'
+import {suggestCommand} from '../parser/command_suggestions.ts'
+import {readManifest} from '../parser/manifest.ts'
+import {identifyTool} from '../parser/tools.ts'
+import {commands} from './commands.ts'
 
 /** The first words of the commands that only version 2 has. */
 const groups =

@@ -1,8 +1,8 @@
-import {ToolError} from '../../lib/errors.js'
-import {formatCount} from '../../lib/numbers.js'
-import type {Offset} from '../../operations/messages/stream/reader.js'
-import {StreamReader} from '../../operations/messages/stream/reader.js'
-import {type Read, Results} from './results.js'
+import {ToolError} from '../../lib/errors.ts'
+import {formatCount} from '../../lib/numbers.ts'
+import type {Offset} from '../../operations/messages/stream/reader.ts'
+import {StreamReader} from '../../operations/messages/stream/reader.ts'
+import {type Read, Results} from './results.ts'
 
 /** Shows, saves or summarises messages of a stream: from `offset` to its end, or else the newest. */
 export async function readStream(read: Read, offset: Offset | undefined): Promise<void> {

@@ -1,8 +1,8 @@
-import {isHiddenOrMissing} from '../../client/api/vhosts/access.js'
-import * as vhosts from '../../client/api/vhosts/index.js'
-import {isNotFound, VhostNotFound} from '../../client/broker_errors.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {BrokerError, NoSuchObject} from '../../lib/errors.js'
+import {isHiddenOrMissing} from '../../client/api/vhosts/access.ts'
+import * as vhosts from '../../client/api/vhosts/index.ts'
+import {isNotFound, VhostNotFound} from '../../client/broker_errors.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {BrokerError, NoSuchObject} from '../../lib/errors.ts'
 
 /**
  * Checks, for --if-exists, that a deletion has failed because the object does not exist. A plain HTTP 404 does not

@@ -1,13 +1,13 @@
-import {maxNamedObjects} from '../../client/api/queues/single.js'
-import {isNotFound} from '../../client/broker_errors.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {AlreadyApplied} from '../../client/http/guards.js'
-import {repeatAfterDelay} from '../../client/http/revalidation.js'
-import {compareBytes} from '../../lib/byte_order.js'
-import {clock} from '../../lib/clock.js'
-import {HttpError, ToolError, UnknownOutcome} from '../../lib/errors.js'
-import {consumeConcurrently} from '../../lib/parallel.js'
-import {toClause} from '../../lib/text.js'
+import {maxNamedObjects} from '../../client/api/queues/single.ts'
+import {isNotFound} from '../../client/broker_errors.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {AlreadyApplied} from '../../client/http/guards.ts'
+import {repeatAfterDelay} from '../../client/http/revalidation.ts'
+import {compareBytes} from '../../lib/byte_order.ts'
+import {clock} from '../../lib/clock.ts'
+import {HttpError, ToolError, UnknownOutcome} from '../../lib/errors.ts'
+import {consumeConcurrently} from '../../lib/parallel.ts'
+import {toClause} from '../../lib/text.ts'
 
 /** The objects that --match and --where select from, and how to remove them. */
 export interface RemovalTargets<R> {

@@ -1,6 +1,6 @@
-import type {HttpClient} from '../../client/http/client.js'
-import {MissingPermission} from '../../client/http/missing_permission.js'
-import {listInAllVhosts, type VhostList} from '../lists/all_vhosts.js'
+import type {HttpClient} from '../../client/http/client.ts'
+import {MissingPermission} from '../../client/http/missing_permission.ts'
+import {listInAllVhosts, type VhostList} from '../lists/all_vhosts.ts'
 
 /**
  * Lists the objects that a removal with --all-vhosts selects from, in batches. Each has a `vhost` field.

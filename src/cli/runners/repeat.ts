@@ -1,12 +1,12 @@
-import {clock} from '../../lib/clock.js'
-import {isDataError, isTransient, ToolError} from '../../lib/errors.js'
-import {pluralize} from '../../lib/text.js'
-import {Capture} from '../../output/capture.js'
-import {CheckCommand} from '../base/check.js'
-import {ListCommand} from '../base/list.js'
-import type {Connection} from '../connection/connection.js'
-import {createCommand, type Scope} from '../oclif/scope.js'
-import type {LoadedCommand} from '../parser/manifest.js'
+import {clock} from '../../lib/clock.ts'
+import {isDataError, isTransient, ToolError} from '../../lib/errors.ts'
+import {pluralize} from '../../lib/text.ts'
+import {Capture} from '../../output/capture.ts'
+import {CheckCommand} from '../base/check.ts'
+import {ListCommand} from '../base/list.ts'
+import type {Connection} from '../connection/connection.ts'
+import {createCommand, type Scope} from '../oclif/scope.ts'
+import type {LoadedCommand} from '../parser/manifest.ts'
 
 const retryIntervalMs = 500
 

@@ -1,10 +1,10 @@
 import type {ReadStream, WriteStream} from 'node:tty'
-import {LoginRefused} from '../../lib/errors.js'
-import type {Context} from '../../output/context.js'
-import {type ScreenListener, ScreenSession} from '../../output/screen/session.js'
-import {getRefreshInterval} from './monitor.js'
-import {applyKey, isSelected, type TopSnapshot, type TopViewState} from './state.js'
-import {drawScreen, type RefreshStatus, reservedRows} from './view.js'
+import {LoginRefused} from '../../lib/errors.ts'
+import type {Context} from '../../output/context.ts'
+import {type ScreenListener, ScreenSession} from '../../output/screen/session.ts'
+import {getRefreshInterval} from './monitor.ts'
+import {applyKey, isSelected, type TopSnapshot, type TopViewState} from './state.ts'
+import {drawScreen, type RefreshStatus, reservedRows} from './view.ts'
 
 interface TopAppOptions {
   context: Context

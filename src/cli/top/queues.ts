@@ -1,11 +1,11 @@
-import type {MonitoredQueue} from '../../client/api/queues/statistics.js'
-import type {MetricDetails} from '../../client/api/statistics.js'
-import {formatCount, formatPerSecond, formatSize} from '../../lib/numbers.js'
-import {countOf, isAvailable, isKnownToReach} from '../../model/queue_counts.js'
-import type {ScreenLine} from '../../output/screen/lines.js'
-import {drawChart, drawSparkline} from '../../output/screen/sparkline.js'
-import {isDescending, type TopViewState} from './state.js'
-import {drawTable, numberColumn, type ScreenColumn} from './table.js'
+import type {MonitoredQueue} from '../../client/api/queues/statistics.ts'
+import type {MetricDetails} from '../../client/api/statistics.ts'
+import {formatCount, formatPerSecond, formatSize} from '../../lib/numbers.ts'
+import {countOf, isAvailable, isKnownToReach} from '../../model/queue_counts.ts'
+import type {ScreenLine} from '../../output/screen/lines.ts'
+import {drawChart, drawSparkline} from '../../output/screen/sparkline.ts'
+import {isDescending, type TopViewState} from './state.ts'
+import {drawTable, numberColumn, type ScreenColumn} from './table.ts'
 
 export interface Viewport {
   columns: number

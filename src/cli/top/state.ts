@@ -1,7 +1,7 @@
-import type {MonitoredConnection} from '../../client/api/connections/index.js'
-import type {MonitoredNode} from '../../client/api/nodes/index.js'
-import type {ClusterTotals} from '../../client/api/overview.js'
-import type {MonitoredQueue, QueueSelection} from '../../client/api/queues/statistics.js'
+import type {MonitoredConnection} from '../../client/api/connections/index.ts'
+import type {MonitoredNode} from '../../client/api/nodes/index.ts'
+import type {ClusterTotals} from '../../client/api/overview.ts'
+import type {MonitoredQueue, QueueSelection} from '../../client/api/queues/statistics.ts'
 
 /** The data from the last refresh. */
 export interface TopSnapshot {

@@ -1,7 +1,7 @@
-import type {TextStyle} from '../../output/colors.js'
-import {padCell, truncateCells} from '../../output/layout.js'
-import type {ScreenLine, TextSpan} from '../../output/screen/lines.js'
-import {escapeLineForTerminal} from '../../output/terminal.js'
+import type {TextStyle} from '../../output/colors.ts'
+import {padCell, truncateCells} from '../../output/layout.ts'
+import type {ScreenLine, TextSpan} from '../../output/screen/lines.ts'
+import {escapeLineForTerminal} from '../../output/terminal.ts'
 
 export interface ScreenColumn<T> {
   heading: string

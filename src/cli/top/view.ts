@@ -1,13 +1,13 @@
-import {getClientName, type MonitoredConnection} from '../../client/api/connections/index.js'
-import type {MonitoredNode} from '../../client/api/nodes/index.js'
-import {formatCount, formatPerSecond, formatQuantity, formatSize, formatTime} from '../../lib/numbers.js'
-import {pluralize} from '../../lib/text.js'
-import type {ScreenLine, TextSpan} from '../../output/screen/lines.js'
-import {drawSparkline} from '../../output/screen/sparkline.js'
-import {measureWidth} from '../../output/width.js'
-import {drawQueueDetails, drawQueueTable, getMessageHistory, getSamples, type Viewport} from './queues.js'
-import {isSelected, listVhostOptions, type TopSnapshot, type TopViewState} from './state.js'
-import {drawTable, numberColumn, type ScreenColumn} from './table.js'
+import {getClientName, type MonitoredConnection} from '../../client/api/connections/index.ts'
+import type {MonitoredNode} from '../../client/api/nodes/index.ts'
+import {formatCount, formatPerSecond, formatQuantity, formatSize, formatTime} from '../../lib/numbers.ts'
+import {pluralize} from '../../lib/text.ts'
+import type {ScreenLine, TextSpan} from '../../output/screen/lines.ts'
+import {drawSparkline} from '../../output/screen/sparkline.ts'
+import {measureWidth} from '../../output/width.ts'
+import {drawQueueDetails, drawQueueTable, getMessageHistory, getSamples, type Viewport} from './queues.ts'
+import {isSelected, listVhostOptions, type TopSnapshot, type TopViewState} from './state.ts'
+import {drawTable, numberColumn, type ScreenColumn} from './table.ts'
 
 /** The refresh status that the header displays. */
 export interface RefreshStatus {

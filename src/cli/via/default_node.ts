@@ -5,10 +5,10 @@
 
 import {once} from 'node:events'
 import {connect} from 'node:net'
-import {getPort} from '../../config/urls.js'
-import {ToolError} from '../../lib/errors.js'
-import {getLocalTool, listLocalTools} from './local_tools.js'
-import {readOutput} from './run.js'
+import {getPort} from '../../config/urls.ts'
+import {ToolError} from '../../lib/errors.ts'
+import {getLocalTool, listLocalTools} from './local_tools.ts'
+import {readOutput} from './run.ts'
 
 /** The tool needs a few seconds to start, and 7 more seconds to give up on a frozen node. */
 const queryTimeoutMs = 30_000

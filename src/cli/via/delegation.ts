@@ -4,7 +4,7 @@
  * ssh, it adds flags instead. It does not always add them, because a sudo rule for an exact command line would reject them.
  */
 
-import {listAncestorNames} from '../../lib/processes.js'
+import {listAncestorNames} from '../../lib/processes.ts'
 
 const processTitle = 'rmqctl --via'
 

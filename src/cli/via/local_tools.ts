@@ -1,7 +1,7 @@
 import {readFileSync, realpathSync, statSync} from 'node:fs'
 import {basename} from 'node:path'
-import {listExecutables} from '../../config/executables.js'
-import {ToolError} from '../../lib/errors.js'
+import {listExecutables} from '../../config/executables.ts'
+import {ToolError} from '../../lib/errors.ts'
 
 /** The file names of rmqctl's entry points: in the npm package, and in the packages that include Node.js. */
 const entryPoints = ['run.cjs', 'rmqctl']

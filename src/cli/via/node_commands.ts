@@ -1,6 +1,6 @@
-import {checkExecutable} from '../../config/executables.js'
-import type {ConnectionFlags} from '../../config/layers.js'
-import {resolveViaSettings} from '../../config/via.js'
+import {checkExecutable} from '../../config/executables.ts'
+import type {ConnectionFlags} from '../../config/layers.ts'
+import {resolveViaSettings} from '../../config/via.ts'
 import {
   fillTemplate,
   hasNodePlaceholder,
@@ -8,15 +8,15 @@ import {
   splitTemplate,
   toPlaceholders,
   type ViaTemplate,
-} from '../../config/via_template.js'
-import {ConfigError, UsageError} from '../../lib/errors.js'
-import {redactArgv} from '../../lib/redact.js'
-import {shellJoin} from '../../lib/shell_quote.js'
-import type {NodeCommand, NodeCommands} from '../../operations/restart/nodes.js'
-import type {Context} from '../../output/context.js'
-import {whileDelegating} from './delegation.js'
-import {getLocalTool} from './local_tools.js'
-import {runStep} from './run.js'
+} from '../../config/via_template.ts'
+import {ConfigError, UsageError} from '../../lib/errors.ts'
+import {redactArgv} from '../../lib/redact.ts'
+import {shellJoin} from '../../lib/shell_quote.ts'
+import type {NodeCommand, NodeCommands} from '../../operations/restart/nodes.ts'
+import type {Context} from '../../output/context.ts'
+import {whileDelegating} from './delegation.ts'
+import {getLocalTool} from './local_tools.ts'
+import {runStep} from './run.ts'
 
 /**
  * Parses `rolling_restart --exec`, the template of the command line that restarts one node.

@@ -1,13 +1,13 @@
-import * as overview from '../../client/api/overview.js'
-import {findDenial} from '../../client/api/session/denials.js'
-import {UrlRequired} from '../../config/node_url.js'
-import {HttpError, isTransient, MissingFromApi, TimedOut, ToolError, UsageError} from '../../lib/errors.js'
-import type {Context} from '../../output/context.js'
-import type {Connection} from '../connection/connection.js'
-import {isNagiosMode} from '../parser/nagios_mode.js'
-import {reportDryRun} from '../parser/variables.js'
-import type {ViaCallOptions} from './call.js'
-import type {ViaCall} from './run.js'
+import * as overview from '../../client/api/overview.ts'
+import {findDenial} from '../../client/api/session/denials.ts'
+import {UrlRequired} from '../../config/node_url.ts'
+import {HttpError, isTransient, MissingFromApi, TimedOut, ToolError, UsageError} from '../../lib/errors.ts'
+import type {Context} from '../../output/context.ts'
+import type {Connection} from '../connection/connection.ts'
+import {isNagiosMode} from '../parser/nagios_mode.ts'
+import {reportDryRun} from '../parser/variables.ts'
+import type {ViaCallOptions} from './call.ts'
+import type {ViaCall} from './run.ts'
 
 type CommandLine = Omit<ViaCallOptions, 'reason' | 'servingNode' | 'isFallback'>
 
@@ -82,7 +82,7 @@ export class NodeTool {
    * @throws ToolError if no setting says how to reach the tool, or if it cannot run the command
    */
   async plan(reason?: string): Promise<ViaCall> {
-    return (await import('./call.js')).planViaCall(this.#command.context, {
+    return (await import('./call.ts')).planViaCall(this.#command.context, {
       ...this.#commandLine,
       reason,
       servingNode: this.#servingNode,
@@ -92,13 +92,13 @@ export class NodeTool {
 
   /** Creates the error (69) that asks for --via. */
   async createRequiredError(reason: string, notes?: readonly string[]): Promise<ToolError> {
-    return (await import('./call.js')).createViaRequiredError(this.#command.context, this.#commandLine, reason, notes)
+    return (await import('./call.ts')).createViaRequiredError(this.#command.context, this.#commandLine, reason, notes)
   }
 
   /** Runs the tool, or only prints its command line for a preview. @throws AlreadyReported if the tool fails */
   async run(call: ViaCall): Promise<void> {
     const {context} = this.#command
-    await (await import('./run.js')).runProgram(context, call)
+    await (await import('./run.ts')).runProgram(context, call)
     if (call.isPreview) reportDryRun(context.io, this.#commandLine.invocation)
   }
 
@@ -174,7 +174,7 @@ export class NodeTool {
       const {io} = this.#command.context
       const note = `Note: the node's CLI tool cannot be used: ${error.message}`
       // A script would have run with the real tool, so its log must show the remedy.
-      if (error instanceof (await import('./default_node.js')).NodeNameRequired) io.alert(note)
+      if (error instanceof (await import('./default_node.ts')).NodeNameRequired) io.alert(note)
       else io.warn(note)
       this.fallbackFor = undefined
       return undefined

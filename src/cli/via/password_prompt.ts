@@ -1,4 +1,4 @@
-import type {Io} from '../../output/io.js'
+import type {Io} from '../../output/io.ts'
 
 /** The lines with which rabbitmqctl asks for a password that is not among its arguments (3.10.8 to 4.3.6). */
 const promptPattern = /^(Password|Hashed and salted password): \r?\n$/

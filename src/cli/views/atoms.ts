@@ -1,6 +1,6 @@
-import {nodeSupports} from '../../client/api/versions.js'
-import type {HttpClient} from '../../client/http/client.js'
-import type {Printer} from '../../output/printer.js'
+import {nodeSupports} from '../../client/api/versions.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import type {Printer} from '../../output/printer.ts'
 
 /** A row whose user tags or global parameter name rabbitmqctl prints as strings instead of atoms, as from 4.4 on. */
 export type MaybeAtomless<Row> = Row & {isAtomless?: boolean}

@@ -1,10 +1,10 @@
-import type {Listener} from '../../client/api/cluster.js'
-import type {Alarm, CriticalQueue} from '../../client/api/health.js'
-import {mapValues} from '../../lib/collections.js'
-import {type Term, termMap} from '../../lib/erlang/term.js'
-import type {CheckResult} from '../../output/check_result.js'
-import {fromJson} from '../../output/columns.js'
-import {formatListenerLine, formatPorts, toListenerMap} from './listeners.js'
+import type {Listener} from '../../client/api/cluster.ts'
+import type {Alarm, CriticalQueue} from '../../client/api/health.ts'
+import {mapValues} from '../../lib/collections.ts'
+import {type Term, termMap} from '../../lib/erlang/term.ts'
+import type {CheckResult} from '../../output/check_result.ts'
+import {fromJson} from '../../output/columns.ts'
+import {formatListenerLine, formatPorts, toListenerMap} from './listeners.ts'
 
 export function createSingleNodeResult(node: string): CheckResult {
   const reason = 'seems to be the only one in a single node cluster, the check does not apply'

@@ -1,16 +1,16 @@
-import type {ClusterStatus} from '../../client/api/cluster.js'
-import {type ClusterNode, toAlarms} from '../../client/api/nodes/index.js'
-import {compareBytes} from '../../lib/byte_order.js'
-import {mapValues} from '../../lib/collections.js'
-import {atom, atomPairs, atoms, type Term, TermMap, Tuple, termMap} from '../../lib/erlang/term.js'
-import {statisticsDisabledReason} from '../../lib/errors.js'
-import {selectPlural} from '../../lib/text.js'
-import {supports} from '../../model/capabilities.js'
-import {fromJson} from '../../output/columns.js'
-import {type Line, orNone, type Section, section} from '../../output/sections.js'
-import {formatAlarm} from './checks.js'
-import {formatListener, sortListeners, toListenerMap} from './listeners.js'
-import {toAlarmMap, toAlarmTuple, toListenerTuple, toProplist} from './report_terms.js'
+import type {ClusterStatus} from '../../client/api/cluster.ts'
+import {type ClusterNode, toAlarms} from '../../client/api/nodes/index.ts'
+import {compareBytes} from '../../lib/byte_order.ts'
+import {mapValues} from '../../lib/collections.ts'
+import {atom, atomPairs, atoms, type Term, TermMap, Tuple, termMap} from '../../lib/erlang/term.ts'
+import {statisticsDisabledReason} from '../../lib/errors.ts'
+import {selectPlural} from '../../lib/text.ts'
+import {supports} from '../../model/capabilities.ts'
+import {fromJson} from '../../output/columns.ts'
+import {type Line, orNone, type Section, section} from '../../output/sections.ts'
+import {formatAlarm} from './checks.ts'
+import {formatListener, sortListeners, toListenerMap} from './listeners.ts'
+import {toAlarmMap, toAlarmTuple, toListenerTuple, toProplist} from './report_terms.ts'
 
 /** The output of `cluster_status` as text sections, as a JSON object and as an Erlang term. */
 export class ClusterReport {
@@ -19,15 +19,15 @@ export class ClusterReport {
   readonly #reportsCpuCores: boolean
   readonly #hasStatistics: boolean
   readonly #status: ClusterStatus
+  readonly isInteractive: boolean
+  readonly isPlain: boolean
 
   /**
    * @param isInteractive whether the report is for a terminal, so that its version lines need not match rabbitmqctl's
    */
-  constructor(
-    status: ClusterStatus,
-    readonly isInteractive = false,
-    readonly isPlain = false,
-  ) {
+  constructor(status: ClusterStatus, isInteractive = false, isPlain = false) {
+    this.isInteractive = isInteractive
+    this.isPlain = isPlain
     this.#status = status
     const nodes = status.nodes.toSorted((a, b) => compareBytes(a.name, b.name))
     this.#runningNodes = nodes.filter(({running}) => running).map((node) => toRunningNode(node, status))

@@ -1,11 +1,11 @@
-import {parseAgeMs, parseDateMs, toEpochMs} from '../../lib/dates.js'
-import {isNumber, type Term} from '../../lib/erlang/term.js'
-import {ToolError, UnknownColumns, UsageError} from '../../lib/errors.js'
-import {formatApproximateDuration} from '../../lib/numbers.js'
-import {shellQuote} from '../../lib/shell_quote.js'
-import {toClause} from '../../lib/text.js'
-import {compileFilterPattern} from '../../model/byte_pattern.js'
-import {formatCell} from '../../output/cell.js'
+import {parseAgeMs, parseDateMs, toEpochMs} from '../../lib/dates.ts'
+import {isNumber, type Term} from '../../lib/erlang/term.ts'
+import {ToolError, UnknownColumns, UsageError} from '../../lib/errors.ts'
+import {formatApproximateDuration} from '../../lib/numbers.ts'
+import {shellQuote} from '../../lib/shell_quote.ts'
+import {toClause} from '../../lib/text.ts'
+import {compileFilterPattern} from '../../model/byte_pattern.ts'
+import {formatCell} from '../../output/cell.ts'
 import {
   type Column,
   type Columns,
@@ -13,8 +13,8 @@ import {
   findColumn,
   listTestedFields,
   readCell,
-} from '../../output/columns.js'
-import {getUnitBytes} from './units.js'
+} from '../../output/columns.ts'
+import {getUnitBytes} from './units.ts'
 
 /** A condition on a column, such as `messages<=1000`. */
 export interface Condition {
@@ -214,11 +214,10 @@ export const limitsConsumers = (condition: Condition): boolean =>
 /** The filter that `--match` and `--where` apply to a table. */
 export class Selection {
   readonly #columns: Columns<never>
+  readonly conditions: readonly Condition[]
 
-  constructor(
-    readonly conditions: readonly Condition[],
-    columns: Columns<never>,
-  ) {
+  constructor(conditions: readonly Condition[], columns: Columns<never>) {
+    this.conditions = conditions
     this.#columns = columns
   }
 

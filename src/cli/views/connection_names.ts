@@ -1,5 +1,5 @@
-import {type Connection, clientNameFields, getClientName} from '../../client/api/connections/index.js'
-import {type Column, column} from '../../output/columns.js'
+import {type Connection, clientNameFields, getClientName} from '../../client/api/connections/index.ts'
+import {type Column, column} from '../../output/columns.ts'
 
 /**
  * The characters to percent-encode in a connection name, so that it passes through awk and xargs as one word. `%` and

@@ -1,7 +1,7 @@
-import type {Connection} from '../../client/api/connections/index.js'
-import {selectFields} from '../../client/data_sources.js'
-import {toAddressTerm} from '../../lib/erlang/address.js'
-import {type Term, Tuple} from '../../lib/erlang/term.js'
+import type {Connection} from '../../client/api/connections/index.ts'
+import {selectFields} from '../../client/data_sources.ts'
+import {toAddressTerm} from '../../lib/erlang/address.ts'
+import {type Term, Tuple} from '../../lib/erlang/term.ts'
 import {
   type Column,
   type Columns,
@@ -17,8 +17,8 @@ import {
   reshapedFields,
   tableColumn,
   unavailable,
-} from '../../output/columns.js'
-import {connectionNameColumn, encodeConnectionName} from './connection_names.js'
+} from '../../output/columns.ts'
+import {connectionNameColumn, encodeConnectionName} from './connection_names.ts'
 
 /** The encoded name, which `close_connection` accepts instead of an Erlang pid; empty if the name is not unique. */
 const connectionPidColumn: Column<Connection> = pidSubstitute(['name', 'node'], ({name, isShared}) =>

@@ -1,8 +1,8 @@
 import {accessSync, constants, type Stats, statSync} from 'node:fs'
 import {homedir} from 'node:os'
 import {join} from 'node:path'
-import {mapValues} from '../../lib/collections.js'
-import {atom, type Term} from '../../lib/erlang/term.js'
+import {mapValues} from '../../lib/collections.ts'
+import {atom, type Term} from '../../lib/erlang/term.ts'
 
 /** Where RabbitMQ's CLI tools would find the Erlang cookie on this machine. The cookie itself is not read. */
 type CookieSources = ReturnType<typeof findCookieSources>

@@ -1,5 +1,5 @@
-import {type JsonObject, omitFields} from '../../lib/json.js'
-import {type Death, readDeaths} from '../../model/deaths.js'
+import {type JsonObject, omitFields} from '../../lib/json.ts'
+import {type Death, readDeaths} from '../../model/deaths.ts'
 
 /** Converts a valid `x-death` to `[label, text]` rows, and returns them with the headers that remain to be shown. */
 export function describeDeaths(headers: JsonObject): {rows: string[][]; otherHeaders: JsonObject} {

@@ -1,8 +1,8 @@
-import {pluralize} from '../../lib/text.js'
-import type {ConnectivityResult} from '../../operations/diagnostics/connectivity/check_results.js'
-import {type Finding, isError} from '../../operations/diagnostics/finding.js'
-import {formatFindingSentence} from '../../operations/diagnostics/text.js'
-import type {PluginResult} from '../../output/nagios.js'
+import {pluralize} from '../../lib/text.ts'
+import type {ConnectivityResult} from '../../operations/diagnostics/connectivity/check_results.ts'
+import {type Finding, isError} from '../../operations/diagnostics/finding.ts'
+import {formatFindingSentence} from '../../operations/diagnostics/text.ts'
+import type {PluginResult} from '../../output/nagios.ts'
 
 /**
  * Summarises the results of `doctor` for `--formatter nagios`.

@@ -1,5 +1,5 @@
-import type {Exchange} from '../../model/topology.js'
-import {type Columns, fields, fromAtoms, tableColumn} from '../../output/columns.js'
+import type {Exchange} from '../../model/topology.ts'
+import {type Columns, fields, fromAtoms, tableColumn} from '../../output/columns.ts'
 
 export const exchangeColumns = {
   ...fields<Exchange>()('name', 'durable', 'auto_delete', 'internal', 'policy'),

@@ -1,6 +1,6 @@
-import {isObject} from '../../lib/json.js'
-import {findClosestMatch} from '../../lib/suggestion.js'
-import {findKey} from '../../output/columns.js'
+import {isObject} from '../../lib/json.ts'
+import {findClosestMatch} from '../../lib/suggestion.ts'
+import {findKey} from '../../output/columns.ts'
 
 /** The most keys that are kept for a suggestion. Some applications put an ID into a key. */
 const maxKeyCount = 1000

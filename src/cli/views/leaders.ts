@@ -1,9 +1,9 @@
-import * as overview from '../../client/api/overview.js'
-import {type LeaderCounts, rebalance} from '../../client/api/queues/leaders.js'
-import {atom, type Row, TermMap} from '../../lib/erlang/term.js'
-import {supports} from '../../model/capabilities.js'
-import type {CommandNode} from '../connection/command_node.js'
-import type {ConnectedCommand} from '../connection/connected_command.js'
+import * as overview from '../../client/api/overview.ts'
+import {type LeaderCounts, rebalance} from '../../client/api/queues/leaders.ts'
+import {atom, type Row, TermMap} from '../../lib/erlang/term.ts'
+import {supports} from '../../model/capabilities.ts'
+import type {CommandNode} from '../connection/command_node.ts'
+import type {ConnectedCommand} from '../connection/connected_command.ts'
 
 const headings: Record<string, string> = {
   quorum: 'Number of quorum queues',

@@ -1,8 +1,8 @@
-import type * as federation from '../../client/api/federation.js'
-import type * as shovels from '../../client/api/shovels.js'
-import {compareBytes, sortEntries} from '../../lib/byte_order.js'
-import {atom, MapRow, type Row, type Term} from '../../lib/erlang/term.js'
-import type {FormatterName} from '../../output/formatters/index.js'
+import type * as federation from '../../client/api/federation.ts'
+import type * as shovels from '../../client/api/shovels.ts'
+import {compareBytes, sortEntries} from '../../lib/byte_order.ts'
+import {atom, MapRow, type Row, type Term} from '../../lib/erlang/term.ts'
+import type {FormatterName} from '../../output/formatters/index.ts'
 
 type Shovel = shovels.Shovel
 

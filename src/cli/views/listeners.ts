@@ -1,6 +1,6 @@
-import type {Listener} from '../../client/api/cluster.js'
-import {atom, type Row, type Term, termMap} from '../../lib/erlang/term.js'
-import {capitalize} from '../../lib/text.js'
+import type {Listener} from '../../client/api/cluster.ts'
+import {atom, type Row, type Term, termMap} from '../../lib/erlang/term.ts'
+import {capitalize} from '../../lib/text.ts'
 
 const purposes: Readonly<Record<string, string>> = {
   amqp: 'AMQP 0-9-1 and AMQP 1.0',

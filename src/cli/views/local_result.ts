@@ -1,8 +1,8 @@
-import {qualifyNodeName} from '../../config/node_name.js'
-import {type Term, termMap} from '../../lib/erlang/term.js'
-import type {Context} from '../../output/context.js'
-import type {Printer} from '../../output/printer.js'
-import {type Invocation, lastValue} from '../parser/invocation.js'
+import {qualifyNodeName} from '../../config/node_name.ts'
+import {type Term, termMap} from '../../lib/erlang/term.ts'
+import type {Context} from '../../output/context.ts'
+import type {Printer} from '../../output/printer.ts'
+import {type Invocation, lastValue} from '../parser/invocation.ts'
 
 /** Prints the result of a command that needs no broker. JSON and YAML include the node that rabbitmqctl would use. */
 export async function printLocalResult(

@@ -1,8 +1,8 @@
-import type {MemoryBreakdown} from '../../client/api/nodes/index.js'
-import {compareBytes, sortEntries} from '../../lib/byte_order.js'
-import {formatNumberTerm} from '../../lib/erlang/print.js'
-import {atom, atomMap, atomPairs, Float, type Row, type Term, TermMap, termMap} from '../../lib/erlang/term.js'
-import {formatBytes} from './units.js'
+import type {MemoryBreakdown} from '../../client/api/nodes/index.ts'
+import {compareBytes, sortEntries} from '../../lib/byte_order.ts'
+import {formatNumberTerm} from '../../lib/erlang/print.ts'
+import {atom, atomMap, atomPairs, Float, type Row, type Term, TermMap, termMap} from '../../lib/erlang/term.ts'
+import {formatBytes} from './units.ts'
 
 const toPercentage = (part: number, whole: number) => new Float(Number(((part / whole) * 100).toFixed(2)))
 

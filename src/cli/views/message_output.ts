@@ -1,9 +1,9 @@
-import type {ShownMessage} from '../../client/api/messages/index.js'
-import type {BackupFile} from '../../operations/messages/backup/backup_file.js'
-import {fromJson} from '../../output/columns.js'
-import type {Io} from '../../output/io.js'
-import type {Printer} from '../../output/printer.js'
-import {concatPayloads, formatMessage, toMessageRow} from './messages.js'
+import type {ShownMessage} from '../../client/api/messages/index.ts'
+import type {BackupFile} from '../../operations/messages/backup/backup_file.ts'
+import {fromJson} from '../../output/columns.ts'
+import type {Io} from '../../output/io.ts'
+import type {Printer} from '../../output/printer.ts'
+import {concatPayloads, formatMessage, toMessageRow} from './messages.ts'
 
 interface OutputFlags {
   /** Whether one message at most is wanted. */
@@ -20,12 +20,14 @@ export class MessageOutput {
   count = 0
   /** `raw`, `text` for a terminal, or the name of a formatter. */
   readonly format: string
+  readonly io: Io
+  readonly printer: Printer
+  readonly flags: OutputFlags
 
-  constructor(
-    readonly io: Io,
-    readonly printer: Printer,
-    readonly flags: OutputFlags,
-  ) {
+  constructor(io: Io, printer: Printer, flags: OutputFlags) {
+    this.io = io
+    this.printer = printer
+    this.flags = flags
     if (this.isFile) this.format = 'json_stream'
     else if (flags.raw) this.format = 'raw'
     else this.format = flags.formatter === undefined && io.stdout.isTTY ? 'text' : printer.formatterName

@@ -1,10 +1,10 @@
-import type {Json} from '../../lib/json.js'
-import {formatCount, formatQuantity} from '../../lib/numbers.js'
-import type {Group} from '../../operations/messages/summary.js'
-import {formatCell} from '../../output/cell.js'
-import {fromJson} from '../../output/columns.js'
-import {alignColumns} from '../../output/layout.js'
-import {escapeLineForTerminal} from '../../output/terminal.js'
+import type {Json} from '../../lib/json.ts'
+import {formatCount, formatQuantity} from '../../lib/numbers.ts'
+import type {Group} from '../../operations/messages/summary.ts'
+import {formatCell} from '../../output/cell.ts'
+import {fromJson} from '../../output/columns.ts'
+import {alignColumns} from '../../output/layout.ts'
+import {escapeLineForTerminal} from '../../output/terminal.ts'
 
 /** Which messages of a queue or a stream a summary or a search has covered. */
 export interface Scope {

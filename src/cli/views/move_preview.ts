@@ -1,5 +1,5 @@
-import {formatList, pluralize} from '../../lib/text.js'
-import {fromJson} from '../../output/columns.js'
+import {formatList, pluralize} from '../../lib/text.ts'
+import {fromJson} from '../../output/columns.ts'
 
 /** What the dry run of a move or a requeue has found, without reading a message. */
 export interface MovePreview {

@@ -1,6 +1,6 @@
-import type {Connection} from '../../client/api/connections/index.js'
-import {type Columns, column, splitNames} from '../../output/columns.js'
-import {protocolColumns, unavailableColumns} from './connections.js'
+import type {Connection} from '../../client/api/connections/index.ts'
+import {type Columns, column, splitNames} from '../../output/columns.ts'
+import {protocolColumns, unavailableColumns} from './connections.ts'
 
 /** The columns of MQTT connections, over TCP and over WebSockets. */
 export const mqttColumns = {

@@ -1,8 +1,8 @@
-import type {Term} from '../../lib/erlang/term.js'
-import {bold, type Io} from '../../output/io.js'
-import type {Printer} from '../../output/printer.js'
-import {formatSections, isUnknown, type Section} from '../../output/sections.js'
-import {escapeForTerminal} from '../../output/terminal.js'
+import type {Term} from '../../lib/erlang/term.ts'
+import {bold, type Io} from '../../output/io.ts'
+import type {Printer} from '../../output/printer.ts'
+import {formatSections, isUnknown, type Section} from '../../output/sections.ts'
+import {escapeForTerminal} from '../../output/terminal.ts'
 
 /** The status of a node or a cluster, in its three output forms. */
 export interface NodeReport {

@@ -1,6 +1,6 @@
-import type {Plugin} from '../../client/api/nodes/plugins.js'
-import {sortEntries} from '../../lib/byte_order.js'
-import {atom, atomMap, atoms, type Term} from '../../lib/erlang/term.js'
+import type {Plugin} from '../../client/api/nodes/plugins.ts'
+import {sortEntries} from '../../lib/byte_order.ts'
+import {atom, atomMap, atoms, type Term} from '../../lib/erlang/term.ts'
 
 /** Why the CLI tool is preferred for listing plugins. The text completes "the management API …". */
 export const pluginDelayLimitation = 'takes a few seconds to show that a plugin was enabled or disabled'

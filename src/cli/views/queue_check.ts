@@ -1,16 +1,16 @@
-import {compareBytes} from '../../lib/byte_order.js'
-import {groupValues} from '../../lib/collections.js'
-import {isNumber, termMap} from '../../lib/erlang/term.js'
-import {formatCount, formatQuantity} from '../../lib/numbers.js'
-import {selectPlural} from '../../lib/text.js'
-import {countsFromStatistics, type Queue} from '../../model/queue.js'
-import {countOf, describeOutage, isAvailable, totalFields, withOutageState} from '../../model/queue_counts.js'
-import {formatCell} from '../../output/cell.js'
-import type {CheckResult} from '../../output/check_result.js'
-import {findColumn, readKnownCell} from '../../output/columns.js'
-import type {Metric, Range} from '../../output/nagios.js'
-import {type Condition, limitsConsumers, parseSelection, type Selection} from './conditions.js'
-import {queueColumns} from './queues.js'
+import {compareBytes} from '../../lib/byte_order.ts'
+import {groupValues} from '../../lib/collections.ts'
+import {isNumber, termMap} from '../../lib/erlang/term.ts'
+import {formatCount, formatQuantity} from '../../lib/numbers.ts'
+import {selectPlural} from '../../lib/text.ts'
+import {countsFromStatistics, type Queue} from '../../model/queue.ts'
+import {countOf, describeOutage, isAvailable, totalFields, withOutageState} from '../../model/queue_counts.ts'
+import {formatCell} from '../../output/cell.ts'
+import type {CheckResult} from '../../output/check_result.ts'
+import {findColumn, readKnownCell} from '../../output/columns.ts'
+import type {Metric, Range} from '../../output/nagios.ts'
+import {type Condition, limitsConsumers, parseSelection, type Selection} from './conditions.ts'
+import {queueColumns} from './queues.ts'
 
 /** The result of a check for one queue. Unless it is OK, `summary` starts in lower case. */
 type Verdict = Pick<CheckResult, 'status' | 'summary'>
@@ -36,11 +36,12 @@ export function parseLimits(min: string[] = [], max: string[] = [], conditions: 
 export class QueueLimits {
   readonly conditions: readonly Condition[]
   readonly requiredFields: string[]
+  readonly critical: Selection
+  readonly warning: Selection
 
-  constructor(
-    readonly critical: Selection,
-    readonly warning: Selection,
-  ) {
+  constructor(critical: Selection, warning: Selection) {
+    this.critical = critical
+    this.warning = warning
     this.conditions = [...critical.conditions, ...warning.conditions]
     this.requiredFields = [...new Set(['name', ...critical.requiredFields, ...warning.requiredFields])]
   }

@@ -1,8 +1,8 @@
-import type {Queue} from '../../client/api/queues/index.js'
-import {hasCounts} from '../../client/api/queues/request.js'
-import {selectFields} from '../../client/data_sources.js'
-import {propertyList} from '../../lib/erlang/term.js'
-import {availabilityFields, countOf, describeState, isAvailable, mqttQos0Type} from '../../model/queue_counts.js'
+import type {Queue} from '../../client/api/queues/index.ts'
+import {hasCounts} from '../../client/api/queues/request.ts'
+import {selectFields} from '../../client/data_sources.ts'
+import {propertyList} from '../../lib/erlang/term.ts'
+import {availabilityFields, countOf, describeState, isAvailable, mqttQos0Type} from '../../model/queue_counts.ts'
 import {
   type Column,
   type Columns,
@@ -20,7 +20,7 @@ import {
   tableColumn,
   type UnknownValues,
   unavailable,
-} from '../../output/columns.js'
+} from '../../output/columns.ts'
 
 /** The columns that rabbitmqctl leaves empty for quorum queues and streams, even if the API has a value. */
 export const classicColumns = splitNames(

@@ -1,5 +1,5 @@
-import type {ReplicaChange} from '../../client/api/queues/replicas.js'
-import {type Columns, displayAs, fields} from '../../output/columns.js'
+import type {ReplicaChange} from '../../client/api/queues/replicas.ts'
+import {type Columns, displayAs, fields} from '../../output/columns.ts'
 
 export const replicaChangeColumns = {
   ...fields<ReplicaChange>()('vhost', 'name', 'size'),

@@ -1,7 +1,7 @@
-import type {Listener} from '../../client/api/cluster.js'
-import type {NodeAlarm} from '../../client/api/nodes/index.js'
-import {parseAddress} from '../../lib/erlang/address.js'
-import {atom, atomPairs, type Term, Tuple, termMap} from '../../lib/erlang/term.js'
+import type {Listener} from '../../client/api/cluster.ts'
+import type {NodeAlarm} from '../../client/api/nodes/index.ts'
+import {parseAddress} from '../../lib/erlang/address.ts'
+import {atom, atomPairs, type Term, Tuple, termMap} from '../../lib/erlang/term.ts'
 
 export const toAlarmMap = (alarm: NodeAlarm): Term => termMap({...alarm, type: 'resource_limit'})
 

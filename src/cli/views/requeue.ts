@@ -1,12 +1,12 @@
-import type {HttpClient} from '../../client/http/client.js'
-import {ToolError} from '../../lib/errors.js'
-import {pluralize} from '../../lib/text.js'
-import type {Doubts, RequeueResult} from '../../operations/messages/move/requeue.js'
-import {maxSampleSize} from '../../operations/messages/move/sample.js'
-import type {MoveSource} from '../../operations/messages/move/source.js'
-import {describeDeliveries} from '../../operations/messages/move/staged_route.js'
-import type {ResourceRef} from '../../operations/state/counts.js'
-import {fromJson} from '../../output/columns.js'
+import type {HttpClient} from '../../client/http/client.ts'
+import {ToolError} from '../../lib/errors.ts'
+import {pluralize} from '../../lib/text.ts'
+import type {Doubts, RequeueResult} from '../../operations/messages/move/requeue.ts'
+import {maxSampleSize} from '../../operations/messages/move/sample.ts'
+import type {MoveSource} from '../../operations/messages/move/source.ts'
+import {describeDeliveries} from '../../operations/messages/move/staged_route.ts'
+import type {ResourceRef} from '../../operations/state/counts.ts'
+import {fromJson} from '../../output/columns.ts'
 
 /**
  * Formats how many messages have returned to each origin, and how many remain in `source`.

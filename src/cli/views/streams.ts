@@ -1,5 +1,5 @@
-import type {StreamClient} from '../../client/api/streams/index.js'
-import {column, fromAtoms, pidColumn} from '../../output/columns.js'
+import type {StreamClient} from '../../client/api/streams/index.ts'
+import {column, fromAtoms, pidColumn} from '../../output/columns.ts'
 
 /** The columns that the lists of stream publishers and stream consumers share. */
 export const streamColumns = {

@@ -1,6 +1,6 @@
-import {jsonToTerm} from '../../lib/erlang/term.js'
-import {type Json, stringify} from '../../lib/json.js'
-import type {Column} from '../../output/columns.js'
+import {jsonToTerm} from '../../lib/erlang/term.ts'
+import {type Json, stringify} from '../../lib/json.ts'
+import type {Column} from '../../output/columns.ts'
 
 /** An item with the JSON text of one of its fields. rabbitmqctl prints that text, even inside a JSON document. */
 export type Stringified<T> = T & {json: string}

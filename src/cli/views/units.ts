@@ -1,5 +1,5 @@
-import {formatNumberTerm} from '../../lib/erlang/print.js'
-import {Float} from '../../lib/float.js'
+import {formatNumberTerm} from '../../lib/erlang/print.ts'
+import {Float} from '../../lib/float.ts'
 
 const prefixes = ['kilo', 'mega', 'giga', 'tera', 'peta']
 const letters = ['k', 'm', 'g', 't', 'p']

@@ -1,8 +1,8 @@
-import * as session from '../../client/api/session/index.js'
-import type {User} from '../../client/api/users/index.js'
-import {atoms} from '../../lib/erlang/term.js'
-import {type Columns, column} from '../../output/columns.js'
-import type {MaybeAtomless} from './atoms.js'
+import * as session from '../../client/api/session/index.ts'
+import type {User} from '../../client/api/users/index.ts'
+import {atoms} from '../../lib/erlang/term.ts'
+import {type Columns, column} from '../../output/columns.ts'
+import type {MaybeAtomless} from './atoms.ts'
 
 type ListedUser = MaybeAtomless<User>
 

@@ -1,6 +1,6 @@
-import type {Vhost} from '../../client/api/vhosts/index.js'
-import {atom, atoms, toAtomTuples} from '../../lib/erlang/term.js'
-import {type Columns, column, fields, fromJson, mayBeUndefined, withKeys} from '../../output/columns.js'
+import type {Vhost} from '../../client/api/vhosts/index.ts'
+import {atom, atoms, toAtomTuples} from '../../lib/erlang/term.ts'
+import {type Columns, column, fields, fromJson, mayBeUndefined, withKeys} from '../../output/columns.ts'
 
 export const vhostColumns = {
   ...fields<Vhost>()('name', 'description', 'protected_from_deletion', 'tracing'),

@@ -1,5 +1,5 @@
-import type {HttpClient} from '../http/client.js'
-import {path} from '../http/path.js'
+import type {HttpClient} from '../http/client.ts'
+import {path} from '../http/path.ts'
 
 /** Authentication attempt counters by protocol and, if the node tracks sources, by client address and user. */
 export interface AuthAttemptCounts {

@@ -1,7 +1,7 @@
-import type {PollCounters} from '../../model/polling.js'
-import type {HttpClient} from '../http/client.js'
-import {path} from '../http/path.js'
-import {listFromStatistics} from './connections/statistics.js'
+import type {PollCounters} from '../../model/polling.ts'
+import type {HttpClient} from '../http/client.ts'
+import {path} from '../http/path.ts'
+import {listFromStatistics} from './connections/statistics.ts'
 
 export interface Channel {
   /** The name of the connection and the channel number, such as `10.0.0.5:50123 -> 10.0.0.1:5672 (1)`. */

@@ -1,9 +1,9 @@
-import {ignoreStatus, StatisticsDisabled, ToolError} from '../../lib/errors.js'
-import type {HttpClient} from '../http/client.js'
-import {type FeatureFlag, listFlags} from './features.js'
-import * as health from './health.js'
-import * as nodes from './nodes/index.js'
-import * as session from './session/index.js'
+import {ignoreStatus, StatisticsDisabled, ToolError} from '../../lib/errors.ts'
+import type {HttpClient} from '../http/client.ts'
+import {type FeatureFlag, listFlags} from './features.ts'
+import * as health from './health.ts'
+import * as nodes from './nodes/index.ts'
+import * as session from './session/index.ts'
 
 export interface Listener {
   node: string

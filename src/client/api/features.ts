@@ -1,10 +1,10 @@
-import {type HttpError, ignoreStatus, ToolError, translateStatus} from '../../lib/errors.js'
-import {emptyIfUnsupported, FeatureFlagUnsupported, rejectionError} from '../broker_errors.js'
-import {cachePerClient} from '../http/cache.js'
-import type {HttpClient} from '../http/client.js'
-import {path} from '../http/path.js'
-import * as nodeVersions from './nodes/versions.js'
-import {assertSupported, nodeSupports} from './versions.js'
+import {type HttpError, ignoreStatus, ToolError, translateStatus} from '../../lib/errors.ts'
+import {emptyIfUnsupported, FeatureFlagUnsupported, rejectionError} from '../broker_errors.ts'
+import {cachePerClient} from '../http/cache.ts'
+import type {HttpClient} from '../http/client.ts'
+import {path} from '../http/path.ts'
+import * as nodeVersions from './nodes/versions.ts'
+import {assertSupported, nodeSupports} from './versions.ts'
 
 export interface FeatureFlag {
   name: string

@@ -1,9 +1,9 @@
 import pRetry from 'p-retry'
-import {HttpError, translateStatus} from '../../lib/errors.js'
-import {LinkNotFound, PluginDisabled} from '../broker_errors.js'
-import type {HttpClient} from '../http/client.js'
-import {path} from '../http/path.js'
-import {toListPath} from './vhosts/contents.js'
+import {HttpError, translateStatus} from '../../lib/errors.ts'
+import {LinkNotFound, PluginDisabled} from '../broker_errors.ts'
+import type {HttpClient} from '../http/client.ts'
+import {path} from '../http/path.ts'
+import {toListPath} from './vhosts/contents.ts'
 
 export interface FederationLink {
   id: string

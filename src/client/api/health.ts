@@ -1,12 +1,12 @@
-import {HttpError, ignoreError, ToolError, UnsupportedFeature} from '../../lib/errors.js'
-import {formatList} from '../../lib/text.js'
-import type {HttpClient} from '../http/client.js'
-import {isAddressable, path} from '../http/path.js'
-import * as nodes from './nodes/index.js'
-import {listHiddenVhosts} from './session/access.js'
-import * as session from './session/index.js'
-import {nodeSupports} from './versions.js'
-import * as vhosts from './vhosts/index.js'
+import {HttpError, ignoreError, ToolError, UnsupportedFeature} from '../../lib/errors.ts'
+import {formatList} from '../../lib/text.ts'
+import type {HttpClient} from '../http/client.ts'
+import {isAddressable, path} from '../http/path.ts'
+import * as nodes from './nodes/index.ts'
+import {listHiddenVhosts} from './session/access.ts'
+import * as session from './session/index.ts'
+import {nodeSupports} from './versions.ts'
+import * as vhosts from './vhosts/index.ts'
 
 export type Alarm = nodes.NodeAlarm
 

@@ -1,13 +1,13 @@
-import {compareBytes, sortEntries} from '../../lib/byte_order.js'
-import {HttpError, InvalidName, ignoreError, ToolError, UnsupportedFeature} from '../../lib/errors.js'
-import type {Json, JsonObject} from '../../lib/json.js'
-import {emptyIfUnsupported, ParameterNotFound, rejectionError, UserNotFound, VhostNotFound} from '../broker_errors.js'
-import type {HttpClient} from '../http/client.js'
-import {path} from '../http/path.js'
-import {findOrList} from './lookup.js'
-import * as parameters from './parameters.js'
-import * as users from './users/index.js'
-import {listContents} from './vhosts/contents.js'
+import {compareBytes, sortEntries} from '../../lib/byte_order.ts'
+import {HttpError, InvalidName, ignoreError, ToolError, UnsupportedFeature} from '../../lib/errors.ts'
+import type {Json, JsonObject} from '../../lib/json.ts'
+import {emptyIfUnsupported, ParameterNotFound, rejectionError, UserNotFound, VhostNotFound} from '../broker_errors.ts'
+import type {HttpClient} from '../http/client.ts'
+import {path} from '../http/path.ts'
+import {findOrList} from './lookup.ts'
+import * as parameters from './parameters.ts'
+import * as users from './users/index.ts'
+import {listContents} from './vhosts/contents.ts'
 
 /** Limit values keyed by name, such as `max-connections`. Fetched limits are sorted by name. */
 export type Limits = JsonObject

@@ -5,16 +5,16 @@ import {
   ignoreStatus,
   MissingFromApi,
   UnsupportedFeature,
-} from '../../lib/errors.js'
-import {mapConcurrently} from '../../lib/parallel.js'
-import {QueueUnavailable} from '../../model/queue_counts.js'
-import {PluginDisabled} from '../broker_errors.js'
-import type {HttpClient} from '../http/client.js'
-import {path} from '../http/path.js'
-import {maxNamedObjects} from './queues/single.js'
-import {noStatistics} from './statistics.js'
-import {nodeSupports} from './versions.js'
-import * as vhosts from './vhosts/index.js'
+} from '../../lib/errors.ts'
+import {mapConcurrently} from '../../lib/parallel.ts'
+import {QueueUnavailable} from '../../model/queue_counts.ts'
+import {PluginDisabled} from '../broker_errors.ts'
+import type {HttpClient} from '../http/client.ts'
+import {path} from '../http/path.ts'
+import {maxNamedObjects} from './queues/single.ts'
+import {noStatistics} from './statistics.ts'
+import {nodeSupports} from './versions.ts'
+import * as vhosts from './vhosts/index.ts'
 
 /** After these errors, it is unknown whether an object exists. */
 const inconclusiveErrors = [HttpError, InvalidName, MissingFromApi, UnsupportedFeature, BrokerError, QueueUnavailable]

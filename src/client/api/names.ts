@@ -1,7 +1,7 @@
-import {toPrefixPattern} from '../../model/byte_pattern.js'
-import type {HttpClient} from '../http/client.js'
-import {path} from '../http/path.js'
-import {noStatistics} from './statistics.js'
+import {toPrefixPattern} from '../../model/byte_pattern.ts'
+import type {HttpClient} from '../http/client.ts'
+import {path} from '../http/path.ts'
+import {noStatistics} from './statistics.ts'
 
 export type NameKind =
   | 'connections'

@@ -1,6 +1,6 @@
-import {clock} from '../../lib/clock.js'
-import {HttpError, InvalidName, ignoreStatus, UnexpectedResponse} from '../../lib/errors.js'
-import {poll} from '../../lib/poll.js'
+import {clock} from '../../lib/clock.ts'
+import {HttpError, InvalidName, ignoreStatus, UnexpectedResponse} from '../../lib/errors.ts'
+import {poll} from '../../lib/poll.ts'
 
 interface NewObjects<List, Item> {
   initial: List

@@ -1,5 +1,5 @@
-import type {HttpClient, ServingNode} from '../http/client.js'
-import {type MessageStats, type MetricDetails, noStatistics, rateColumns, trendQuery} from './statistics.js'
+import type {HttpClient, ServingNode} from '../http/client.ts'
+import {type MessageStats, type MetricDetails, noStatistics, rateColumns, trendQuery} from './statistics.ts'
 
 /** Fetches the name and RabbitMQ version of the serving node: `GET /api/overview`. Cached per client. */
 export const get = (client: HttpClient): Promise<ServingNode> => client.getServingNode()

@@ -1,13 +1,13 @@
-import {HttpError, InvalidName, ignoreError, TooLarge, translateStatus, UnexpectedResponse} from '../../lib/errors.js'
-import {isObject, type Json} from '../../lib/json.js'
-import {listItemFeatures} from '../../model/required_features.js'
-import {ignoreNotFound, ParameterNotFound, rejectionError, UnknownComponent, VhostNotFound} from '../broker_errors.js'
-import type {HttpClient} from '../http/client.js'
-import {path} from '../http/path.js'
-import {checkLinkLogins} from './permissions/link_logins.js'
-import * as policies from './policies/index.js'
-import {assertSupported} from './versions.js'
-import * as vhosts from './vhosts/index.js'
+import {HttpError, InvalidName, ignoreError, TooLarge, translateStatus, UnexpectedResponse} from '../../lib/errors.ts'
+import {isObject, type Json} from '../../lib/json.ts'
+import {listItemFeatures} from '../../model/required_features.ts'
+import {ignoreNotFound, ParameterNotFound, rejectionError, UnknownComponent, VhostNotFound} from '../broker_errors.ts'
+import type {HttpClient} from '../http/client.ts'
+import {path} from '../http/path.ts'
+import {checkLinkLogins} from './permissions/link_logins.ts'
+import * as policies from './policies/index.ts'
+import {assertSupported} from './versions.ts'
+import * as vhosts from './vhosts/index.ts'
 
 /** A runtime parameter of a virtual host. Policies are stored as parameters too, but served at `/api/policies`. */
 export type Parameter = {

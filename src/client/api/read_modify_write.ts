@@ -1,9 +1,9 @@
-import {clock} from '../../lib/clock.js'
-import {ignoreError, ToolError} from '../../lib/errors.js'
-import {isSameJson, type Json, type JsonObject} from '../../lib/json.js'
-import type {HttpClient} from '../http/client.js'
-import {repeatAfterDelay} from '../http/revalidation.js'
-import {parseTags} from './session/index.js'
+import {clock} from '../../lib/clock.ts'
+import {ignoreError, ToolError} from '../../lib/errors.ts'
+import {isSameJson, type Json, type JsonObject} from '../../lib/json.ts'
+import type {HttpClient} from '../http/client.ts'
+import {repeatAfterDelay} from '../http/revalidation.ts'
+import {parseTags} from './session/index.ts'
 
 class OutdatedBody extends Error {}
 

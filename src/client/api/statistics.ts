@@ -1,8 +1,8 @@
-import {ignoreError, ignoreStatus, StatisticsDisabled} from '../../lib/errors.js'
-import {supports} from '../../model/capabilities.js'
-import type {HttpClient} from '../http/client.js'
-import {path} from '../http/path.js'
-import * as session from './session/index.js'
+import {ignoreError, ignoreStatus, StatisticsDisabled} from '../../lib/errors.ts'
+import {supports} from '../../model/capabilities.ts'
+import type {HttpClient} from '../http/client.ts'
+import {path} from '../http/path.ts'
+import * as session from './session/index.ts'
 
 /** Resets the management statistics database of a node: `DELETE /api/reset/{node}`. */
 export const reset = (client: HttpClient, node: string) => client.delete(path`/reset/${node}`)

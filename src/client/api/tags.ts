@@ -1,6 +1,6 @@
-import {ToolError} from '../../lib/errors.js'
-import type {HttpClient} from '../http/client.js'
-import {nodeSupports} from './versions.js'
+import {ToolError} from '../../lib/errors.ts'
+import type {HttpClient} from '../http/client.ts'
+import {nodeSupports} from './versions.ts'
 
 /** The whitespace that the API trims from tags with Erlang's string:trim/1. Before 4.4, it trims only spaces from those of users. */
 const whitespace = String.raw`[\t-\r \x85\u200e\u200f\u2028\u2029]`

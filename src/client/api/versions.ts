@@ -1,14 +1,14 @@
-import {ignoreStatus} from '../../lib/errors.js'
+import {ignoreStatus} from '../../lib/errors.ts'
 import {
   type Capability,
   type FeatureName,
   findUnsupportedError,
   sortVersions,
   supports,
-} from '../../model/capabilities.js'
-import {cachePerClient} from '../http/cache.js'
-import type {HttpClient} from '../http/client.js'
-import * as overview from './overview.js'
+} from '../../model/capabilities.ts'
+import {cachePerClient} from '../http/cache.ts'
+import type {HttpClient} from '../http/client.ts'
+import * as overview from './overview.ts'
 
 interface ClusterNode {
   running: boolean

@@ -1,8 +1,8 @@
-import {clock} from '../../lib/clock.js'
-import type {RetryDelays} from './delays.js'
-import type {HttpRequest} from './endpoint.js'
-import type {Guard} from './guards.js'
-import {type HttpResponse, isFailedLogin, type RequestAttempt} from './response.js'
+import {clock} from '../../lib/clock.ts'
+import type {RetryDelays} from './delays.ts'
+import type {HttpRequest} from './endpoint.ts'
+import type {Guard} from './guards.ts'
+import {type HttpResponse, isFailedLogin, type RequestAttempt} from './response.ts'
 
 export interface GuardState {
   guard: Guard

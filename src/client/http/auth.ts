@@ -1,5 +1,5 @@
-import {ConfigError} from '../../lib/errors.js'
-import {formatDateTime} from '../../lib/numbers.js'
+import {ConfigError} from '../../lib/errors.ts'
+import {formatDateTime} from '../../lib/numbers.ts'
 
 /**
  * `source` tells error messages where the secret came from, and is absent for a prompted or the default password.

@@ -1,5 +1,5 @@
-import {HttpError, UnknownOutcome} from '../../lib/errors.js'
-import type {HttpRequest} from './endpoint.js'
+import {HttpError, UnknownOutcome} from '../../lib/errors.ts'
+import type {HttpRequest} from './endpoint.ts'
 
 /** Tracks the mutating requests of a command, so that its progress can be reported if it is interrupted. */
 export class ChangeTracker {

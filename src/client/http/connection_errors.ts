@@ -1,6 +1,6 @@
-import {ConfigError, ConnectionRefused, TimedOut, TooLarge, ToolError} from '../../lib/errors.js'
-import {pluralize, toClause} from '../../lib/text.js'
-import type {ConnectionLimits, ForwardProxy, Tunnel} from './options.js'
+import {ConfigError, ConnectionRefused, TimedOut, TooLarge, ToolError} from '../../lib/errors.ts'
+import {pluralize, toClause} from '../../lib/text.ts'
+import type {ConnectionLimits, ForwardProxy, Tunnel} from './options.ts'
 
 /** The state of a request at the time its connection failed. */
 export interface ConnectionErrorContext {

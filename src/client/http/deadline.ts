@@ -1,4 +1,4 @@
-import {clock} from '../../lib/clock.js'
+import {clock} from '../../lib/clock.ts'
 
 /** The time available to one request. */
 export interface TimeBudget {

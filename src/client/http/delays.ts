@@ -1,5 +1,5 @@
-import {clock} from '../../lib/clock.js'
-import {Mutex} from '../../lib/parallel.js'
+import {clock} from '../../lib/clock.ts'
+import {Mutex} from '../../lib/parallel.ts'
 
 /** The times at which requests to one cluster have waited to be sent again: after a 429, a failure or a lost response. */
 export class RetryDelays {

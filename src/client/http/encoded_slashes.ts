@@ -1,4 +1,4 @@
-import {ConfigError} from '../../lib/errors.js'
+import {ConfigError} from '../../lib/errors.ts'
 import {
   type HttpResponse,
   hasBrokerHeaders,
@@ -7,7 +7,7 @@ import {
   type RequestAttempt,
   type RequestLine,
   toResponseError,
-} from './response.js'
+} from './response.ts'
 
 /** A side-effect-free request whose response has the given status only if its path reached the broker unaltered. */
 interface Probe extends RequestLine {

@@ -1,20 +1,20 @@
 import {hostname} from 'node:os'
 import {promisify} from 'node:util'
 import type {Dispatcher} from 'undici'
-import {clock} from '../../lib/clock.js'
-import {NoResponse, ResponseOverdue, TimedOut} from '../../lib/errors.js'
-import {pluralize} from '../../lib/text.js'
-import {authorizationHeader, type Credentials, describeCredentials} from './auth.js'
-import {findErrorCode, proxyAuthError, translateConnectionError} from './connection_errors.js'
-import {Deadline, type ResponseTimeout, subtractElapsed, type TimeBudget} from './deadline.js'
-import type {RetryDelays} from './delays.js'
-import {findProbes, runProbe} from './encoded_slashes.js'
-import {limitHeapGrowth} from './heap_growth.js'
-import {type ClientHooks, type ConnectionLimits, isLoopback, type Target} from './options.js'
-import {RateLimitQueue} from './rate_limit.js'
-import {formatRequest, type HttpResponse, isFailedLogin, isGatewayError, type RequestAttempt} from './response.js'
-import {type RequestCallbacks, roundTrip} from './round_trip.js'
-import {createPool} from './transport.js'
+import {clock} from '../../lib/clock.ts'
+import {NoResponse, ResponseOverdue, TimedOut} from '../../lib/errors.ts'
+import {pluralize} from '../../lib/text.ts'
+import {authorizationHeader, type Credentials, describeCredentials} from './auth.ts'
+import {findErrorCode, proxyAuthError, translateConnectionError} from './connection_errors.ts'
+import {Deadline, type ResponseTimeout, subtractElapsed, type TimeBudget} from './deadline.ts'
+import type {RetryDelays} from './delays.ts'
+import {findProbes, runProbe} from './encoded_slashes.ts'
+import {limitHeapGrowth} from './heap_growth.ts'
+import {type ClientHooks, type ConnectionLimits, isLoopback, type Target} from './options.ts'
+import {RateLimitQueue} from './rate_limit.ts'
+import {formatRequest, type HttpResponse, isFailedLogin, isGatewayError, type RequestAttempt} from './response.ts'
+import {type RequestCallbacks, roundTrip} from './round_trip.ts'
+import {createPool} from './transport.ts'
 
 /** Responses are limited to 100 MB because parsed JSON takes several times the memory of its text. */
 export const defaultLimits: ConnectionLimits = {
@@ -56,12 +56,12 @@ class AttemptProgress {
   readonly deadline: Deadline
   sentAtMs = Number.POSITIVE_INFINITY
   hasHeaders = false
+  readonly request: HttpRequest
+  readonly hasRespondedBefore: boolean
 
-  constructor(
-    readonly request: HttpRequest,
-    budget: TimeBudget | undefined,
-    readonly hasRespondedBefore: boolean,
-  ) {
+  constructor(request: HttpRequest, budget: TimeBudget | undefined, hasRespondedBefore: boolean) {
+    this.request = request
+    this.hasRespondedBefore = hasRespondedBefore
     this.deadline = new Deadline(budget)
   }
 
@@ -352,7 +352,7 @@ export class Endpoint {
     const {getPassphrase, ...options} = tls
     const passphrase = this.#passphrase !== undefined && {passphrase: this.#passphrase}
     const server = {url, tls: {...options, ...passphrase}, ...this.#limits}
-    return proxy ? (await import('./proxied.js')).connectThroughProxy(server, proxy) : createPool(server, tunnel)
+    return proxy ? (await import('./proxied.ts')).connectThroughProxy(server, proxy) : createPool(server, tunnel)
   }
 }
 

@@ -1,12 +1,12 @@
-import {clock} from '../../lib/clock.js'
-import {ConfigError, isTimeoutOrRateLimit, ResponseOverdue, TimedOut, TooLarge, ToolError} from '../../lib/errors.js'
-import type {Credentials} from './auth.js'
-import {ChangeTracker} from './changes.js'
-import type {TimeBudget} from './deadline.js'
-import {RetryDelays} from './delays.js'
-import {defaultLimits, describeTimeout, Endpoint, type HttpRequest} from './endpoint.js'
-import type {Send} from './login.js'
-import type {ClientHooks, ConnectionLimits, Target} from './options.js'
+import {clock} from '../../lib/clock.ts'
+import {ConfigError, isTimeoutOrRateLimit, ResponseOverdue, TimedOut, TooLarge, ToolError} from '../../lib/errors.ts'
+import type {Credentials} from './auth.ts'
+import {ChangeTracker} from './changes.ts'
+import type {TimeBudget} from './deadline.ts'
+import {RetryDelays} from './delays.ts'
+import {defaultLimits, describeTimeout, Endpoint, type HttpRequest} from './endpoint.ts'
+import type {Send} from './login.ts'
+import type {ClientHooks, ConnectionLimits, Target} from './options.ts'
 import {
   type HttpResponse,
   isFromStoppingNode,
@@ -14,8 +14,8 @@ import {
   type RequestAttempt,
   readRetryAfterMs,
   toResponseError,
-} from './response.js'
-import {toUnknownOutcome} from './unknown_outcomes.js'
+} from './response.ts'
+import {toUnknownOutcome} from './unknown_outcomes.ts'
 
 /** The options of an HttpClient. */
 export interface ClientOptions {

@@ -1,7 +1,7 @@
 // A few fixed routes of the API take precedence over those that have a name in the same position
 // (rabbit_mgmt_dispatcher.erl). rmqctl uses none of the fixed ones, so such a path always means an object.
-import {InvalidName} from '../../lib/errors.js'
-import type {HttpRequest} from './endpoint.js'
+import {InvalidName} from '../../lib/errors.ts'
+import type {HttpRequest} from './endpoint.ts'
 
 /** Returns an error for a user name for which `/api/users/{name}` is a different endpoint, or else `undefined`. */
 export const findUserNameError = (name: string): InvalidName | undefined =>

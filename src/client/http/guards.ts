@@ -1,6 +1,6 @@
-import {clock} from '../../lib/clock.js'
-import {ToolError} from '../../lib/errors.js'
-import type {RetryDelays} from './delays.js'
+import {clock} from '../../lib/clock.ts'
+import {ToolError} from '../../lib/errors.ts'
+import type {RetryDelays} from './delays.ts'
 
 /**
  * A check that runs immediately before each attempt of a write. If the guard throws, the request is not sent.
@@ -12,9 +12,12 @@ export type Guard = (hasWritten: boolean) => Promise<void> | void
 
 /** Thrown if retries have delayed a write since its check. The client calls `repeat`, and tries the write again. */
 export class OutdatedCheck extends Error {
+  readonly repeat: (isLast: boolean) => Promise<void>
+
   /** @param repeat checks again; `isLast` is true for the last check before the client gives up */
-  constructor(readonly repeat: (isLast: boolean) => Promise<void>) {
+  constructor(repeat: (isLast: boolean) => Promise<void>) {
     super()
+    this.repeat = repeat
   }
 }
 

@@ -1,5 +1,5 @@
-import {ToolError} from '../../lib/errors.js'
-import {formatRequest, type HttpResponse, type RequestLine} from './response.js'
+import {ToolError} from '../../lib/errors.ts'
+import {formatRequest, type HttpResponse, type RequestLine} from './response.ts'
 
 /** LavinMQ imitates the API only in part: its lists end at 10,000 items in silence, and a fetch that removes dead-letters. */
 export const isFromLavinMq = ({header}: HttpResponse): boolean => header('lavinmq-version') !== ''

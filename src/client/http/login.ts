@@ -1,7 +1,7 @@
-import {clock} from '../../lib/clock.js'
-import {isTransient, LoginRefused} from '../../lib/errors.js'
-import {type Credentials, readExpiry} from './auth.js'
-import {describeFailedLogin, type HttpResponse, isFailedLogin, type RequestAttempt, readDenial} from './response.js'
+import {clock} from '../../lib/clock.ts'
+import {isTransient, LoginRefused} from '../../lib/errors.ts'
+import {type Credentials, readExpiry} from './auth.ts'
+import {describeFailedLogin, type HttpResponse, isFailedLogin, type RequestAttempt, readDenial} from './response.ts'
 
 /**
  * A booting or stopping node may refuse valid credentials, so those that worked before are retried after this delay.

@@ -1,7 +1,7 @@
 import {unescape as percentDecode} from 'node:querystring'
-import {HttpError, ToolError} from '../../lib/errors.js'
-import type {HttpRequest} from './endpoint.js'
-import {listNeeds, type Need} from './needs.js'
+import {HttpError, ToolError} from '../../lib/errors.ts'
+import type {HttpRequest} from './endpoint.ts'
+import {listNeeds, type Need} from './needs.ts'
 
 /**
  * A refusal (77) that permissions in a virtual host would cure. It is thrown, or is the `cause` of the HttpError. A command
@@ -10,6 +10,10 @@ import {listNeeds, type Need} from './needs.js'
 export class MissingPermission extends ToolError {
   /** Whether the refused user was a temporary one, so that other permissions would not help. */
   hadFullAccess = false
+  readonly url: string
+  readonly vhost: string
+  readonly otherCause: 'connection-limit' | 'missing-vhost' | 'reserved-name' | 'unknown' | undefined
+  readonly needs: Need[]
 
   /**
    * @param url the management API that refused, since a command may use two clusters
@@ -17,13 +21,17 @@ export class MissingPermission extends ToolError {
    * @param needs the rights that the request needs, besides an entry
    */
   constructor(
-    readonly url: string,
-    readonly vhost: string,
+    url: string,
+    vhost: string,
     message: string,
-    readonly otherCause?: 'connection-limit' | 'missing-vhost' | 'reserved-name' | 'unknown',
-    readonly needs: Need[] = [],
+    otherCause?: 'connection-limit' | 'missing-vhost' | 'reserved-name' | 'unknown',
+    needs: Need[] = [],
   ) {
     super(message, 'noPermission', {denial: 'permission'})
+    this.url = url
+    this.vhost = vhost
+    this.otherCause = otherCause
+    this.needs = needs
   }
 
   /** Returns the first MissingPermission in an error's cause chain, including the error itself, or `undefined`. */

@@ -1,7 +1,7 @@
 import {unescape as percentDecode} from 'node:querystring'
-import {listUris, parseUri} from '../../lib/amqp_uri.js'
-import {escapePattern} from '../../lib/text.js'
-import type {HttpRequest} from './endpoint.js'
+import {listUris, parseUri} from '../../lib/amqp_uri.ts'
+import {escapePattern} from '../../lib/text.ts'
+import type {HttpRequest} from './endpoint.ts'
 
 export const accessKinds = ['configure', 'write', 'read'] as const
 

@@ -1,5 +1,5 @@
 import type {Socket} from 'node:net'
-import type {Login} from './login.js'
+import type {Login} from './login.ts'
 
 /** The TLS settings after their files are read. `toConnectionOptions` converts them for `tls.connect`. */
 export interface TlsOptions {

@@ -1,7 +1,7 @@
-import {UnexpectedResponse} from '../../lib/errors.js'
-import {type Json, parse} from '../../lib/json.js'
-import {assumeNulls} from '../table_values.js'
-import {type HttpResponse, type RequestLine, toResponseError} from './response.js'
+import {UnexpectedResponse} from '../../lib/errors.ts'
+import {type Json, parse} from '../../lib/json.ts'
+import {assumeNulls} from '../table_values.ts'
+import {type HttpResponse, type RequestLine, toResponseError} from './response.ts'
 
 export interface ParsedBody {
   value: unknown

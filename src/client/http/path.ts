@@ -1,4 +1,4 @@
-import {InvalidName} from '../../lib/errors.js'
+import {InvalidName} from '../../lib/errors.ts'
 
 /**
  * Template tag that builds a path relative to `/api` and percent-encodes each interpolated segment:

@@ -1,4 +1,4 @@
-import {HttpError} from '../../lib/errors.js'
+import {HttpError} from '../../lib/errors.ts'
 
 /** The plugins that add endpoints to the management API, by the first segment of their paths. */
 const pluginsByResource = new Map([

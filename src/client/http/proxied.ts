@@ -3,10 +3,10 @@ import connect from 'undici/lib/api/api-connect.js'
 import type buildConnector from 'undici/lib/core/connect.js'
 import Pool from 'undici/lib/dispatcher/pool.js'
 import ProxyAgent from 'undici/lib/dispatcher/proxy-agent.js'
-import {toBasicCredentials} from './auth.js'
-import type {ForwardProxy} from './options.js'
-import type {SocketOptions} from './transport.js'
-import {createConnector, type ServerOptions, toPoolOptions, toSocketOptions, withDestroyOnError} from './transport.js'
+import {toBasicCredentials} from './auth.ts'
+import type {ForwardProxy} from './options.ts'
+import type {SocketOptions} from './transport.ts'
+import {createConnector, type ServerOptions, toPoolOptions, toSocketOptions, withDestroyOnError} from './transport.ts'
 
 // Normally undici's main module, which is not loaded here, adds this method to every dispatcher.
 Pool.prototype.connect = connect

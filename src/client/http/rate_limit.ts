@@ -1,6 +1,6 @@
-import {clock} from '../../lib/clock.js'
-import type {RetryDelays} from './delays.js'
-import {type RequestAttempt, readRetryAfterMs} from './response.js'
+import {clock} from '../../lib/clock.ts'
+import type {RetryDelays} from './delays.ts'
+import {type RequestAttempt, readRetryAfterMs} from './response.ts'
 
 /** The wait after a request's first 429, doubled for each further 429. A longer `Retry-After` takes precedence. */
 const minWaitMs = 100

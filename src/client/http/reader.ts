@@ -1,13 +1,13 @@
-import {clock} from '../../lib/clock.js'
-import {HttpError} from '../../lib/errors.js'
-import {readsStatistics} from '../data_sources.js'
-import {normalizeResponse} from '../old_responses.js'
-import type {HttpRequest} from './endpoint.js'
-import type {Failover} from './failover.js'
-import {describeSource, type ParsedBody, parseResponse} from './parse_response.js'
-import type {HttpResponse} from './response.js'
-import type {Sender} from './sender.js'
-import type {StatisticsWait} from './statistics_wait.js'
+import {clock} from '../../lib/clock.ts'
+import {HttpError} from '../../lib/errors.ts'
+import {readsStatistics} from '../data_sources.ts'
+import {normalizeResponse} from '../old_responses.ts'
+import type {HttpRequest} from './endpoint.ts'
+import type {Failover} from './failover.ts'
+import {describeSource, type ParsedBody, parseResponse} from './parse_response.ts'
+import type {HttpResponse} from './response.ts'
+import type {Sender} from './sender.ts'
+import type {StatisticsWait} from './statistics_wait.ts'
 
 /**
  * Matches the paths of the listings that can fail briefly with an empty 500 on a healthy node:

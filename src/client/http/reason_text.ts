@@ -1,4 +1,4 @@
-import type {BrokerCause} from '../../lib/errors.js'
+import type {BrokerCause} from '../../lib/errors.ts'
 
 /**
  * Decodes the `reason` or `error` field of an error response. Up to 3.x, RabbitMQ HTML-escapes `<`, `>` and `&`. Erlang

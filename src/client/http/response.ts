@@ -1,9 +1,9 @@
-import {mapValues} from '../../lib/collections.js'
-import {type Denial, type Explanation, HttpError, StatisticsDisabled, ToolError} from '../../lib/errors.js'
-import {isObject, tryParse} from '../../lib/json.js'
-import {toClause} from '../../lib/text.js'
-import type {CredentialsDescription} from './auth.js'
-import {decodeReason, formatReason, parseCause} from './reason_text.js'
+import {mapValues} from '../../lib/collections.ts'
+import {type Denial, type Explanation, HttpError, StatisticsDisabled, ToolError} from '../../lib/errors.ts'
+import {isObject, tryParse} from '../../lib/json.ts'
+import {toClause} from '../../lib/text.ts'
+import type {CredentialsDescription} from './auth.ts'
+import {decodeReason, formatReason, parseCause} from './reason_text.ts'
 
 /** A complete, decoded response from the broker or from a proxy in front of it. */
 export interface HttpResponse {

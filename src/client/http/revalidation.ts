@@ -1,6 +1,6 @@
-import {clock} from '../../lib/clock.js'
-import type {RetryDelays} from './delays.js'
-import {type Guard, OutdatedCheck} from './guards.js'
+import {clock} from '../../lib/clock.ts'
+import type {RetryDelays} from './delays.ts'
+import {type Guard, OutdatedCheck} from './guards.ts'
 
 /** The part of HttpClient that this module uses. Importing HttpClient would create a cycle. */
 interface Client {

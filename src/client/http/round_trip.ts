@@ -1,6 +1,6 @@
 import type {Dispatcher} from 'undici'
-import type {Deadline} from './deadline.js'
-import type {HttpResponse} from './response.js'
+import type {Deadline} from './deadline.ts'
+import type {HttpResponse} from './response.ts'
 
 /** A response before its body is decompressed and decoded. */
 export interface RawResponse extends Pick<HttpResponse, 'status' | 'header' | 'isDirect'> {

@@ -1,5 +1,5 @@
 import type {ConnectionOptions as NodeOptions, PeerCertificate, SecureContext} from 'node:tls'
-import type {TlsOptions} from './options.js'
+import type {TlsOptions} from './options.ts'
 
 type ConnectionOptions = Omit<TlsOptions, 'getPassphrase' | 'getSystemCa' | 'checkServerIdentity'> &
   Pick<NodeOptions, 'secureContext' | 'checkServerIdentity'>

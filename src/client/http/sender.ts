@@ -1,13 +1,13 @@
-import {HttpError, type ToolError} from '../../lib/errors.js'
-import {findUnsupportedError, listFeaturesOfPath, supports} from '../../model/capabilities.js'
-import type {Credentials} from './auth.js'
-import type {HttpRequest} from './endpoint.js'
-import type {Failover} from './failover.js'
-import {avoidFixedRoutes} from './fixed_routes.js'
-import {sendWithCurrentChecks} from './guards.js'
-import {isFromLavinMq, lavinMqError} from './lavinmq.js'
-import {MissingPermission} from './missing_permission.js'
-import {findDisabledPluginError} from './plugin_endpoints.js'
+import {HttpError, type ToolError} from '../../lib/errors.ts'
+import {findUnsupportedError, listFeaturesOfPath, supports} from '../../model/capabilities.ts'
+import type {Credentials} from './auth.ts'
+import type {HttpRequest} from './endpoint.ts'
+import type {Failover} from './failover.ts'
+import {avoidFixedRoutes} from './fixed_routes.ts'
+import {sendWithCurrentChecks} from './guards.ts'
+import {isFromLavinMq, lavinMqError} from './lavinmq.ts'
+import {MissingPermission} from './missing_permission.ts'
+import {findDisabledPluginError} from './plugin_endpoints.ts'
 import {
   type HttpResponse,
   hasBrokerHeaders,
@@ -17,8 +17,8 @@ import {
   proxyBlockedError,
   refusedWriteError,
   toResponseError,
-} from './response.js'
-import {toUnknownOutcome} from './unknown_outcomes.js'
+} from './response.ts'
+import {toUnknownOutcome} from './unknown_outcomes.ts'
 
 /** Tests, after an ambiguous 404, whether the API is reachable at all. Every management user may read it. */
 const overviewPath = '/api/overview?columns=node&disable_stats=true'

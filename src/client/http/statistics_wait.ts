@@ -1,5 +1,5 @@
-import {ignoreError, ToolError} from '../../lib/errors.js'
-import {collectionDelayMs, emissionIntervalMs} from '../data_sources.js'
+import {ignoreError, ToolError} from '../../lib/errors.ts'
+import {collectionDelayMs, emissionIntervalMs} from '../data_sources.ts'
 
 interface WaitingClient {
   changes: {hasStarted: boolean}

@@ -1,9 +1,9 @@
 import type {Dispatcher} from 'undici'
 import buildConnector from 'undici/lib/core/connect.js'
 import Pool from 'undici/lib/dispatcher/pool.js'
-import type {ConnectionLimits, TlsOptions, Tunnel} from './options.js'
-import {toConnectionOptions} from './secure_context.js'
-import {withDelayedWasmTiering} from './wasm_tiering.js'
+import type {ConnectionLimits, TlsOptions, Tunnel} from './options.ts'
+import {toConnectionOptions} from './secure_context.ts'
+import {withDelayedWasmTiering} from './wasm_tiering.ts'
 
 export interface ServerOptions extends ConnectionLimits {
   url: URL

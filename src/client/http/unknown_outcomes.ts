@@ -6,10 +6,10 @@ import {
   ResponseOverdue,
   ToolError,
   UnknownOutcome,
-} from '../../lib/errors.js'
-import type {ChangeTracker} from './changes.js'
-import {AlreadyApplied} from './guards.js'
-import type {RequestLine} from './response.js'
+} from '../../lib/errors.ts'
+import type {ChangeTracker} from './changes.ts'
+import {AlreadyApplied} from './guards.ts'
+import type {RequestLine} from './response.ts'
 
 /**
  * The outcome of a write whose response was lost. `done`: it has taken effect. `undone`: it has not, or is idempotent, so it

@@ -1,6 +1,6 @@
-import {UnexpectedResponse} from '../../lib/errors.js'
-import {Float} from '../../lib/float.js'
-import {isResponseObject} from '../old_responses.js'
+import {UnexpectedResponse} from '../../lib/errors.ts'
+import {Float} from '../../lib/float.ts'
+import {isResponseObject} from '../old_responses.ts'
 
 type FieldType = 'string' | 'number' | 'boolean' | 'list' | 'object'
 

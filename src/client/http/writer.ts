@@ -1,12 +1,12 @@
-import {UnknownOutcome} from '../../lib/errors.js'
-import {parse} from '../../lib/json.js'
-import {type GuardState, observeAttempts} from './attempts.js'
-import type {HttpRequest} from './endpoint.js'
-import type {Failover} from './failover.js'
-import type {Guard} from './guards.js'
-import {describeSource, type ParsedBody} from './parse_response.js'
-import type {Sender} from './sender.js'
-import {type ChangeOutcome, recoverChange} from './unknown_outcomes.js'
+import {UnknownOutcome} from '../../lib/errors.ts'
+import {parse} from '../../lib/json.ts'
+import {type GuardState, observeAttempts} from './attempts.ts'
+import type {HttpRequest} from './endpoint.ts'
+import type {Failover} from './failover.ts'
+import type {Guard} from './guards.ts'
+import {describeSource, type ParsedBody} from './parse_response.ts'
+import type {Sender} from './sender.ts'
+import {type ChangeOutcome, recoverChange} from './unknown_outcomes.ts'
 
 export interface ChangeOptions {
   /** Additional request headers. Values are sent as Latin-1, one byte per character. */

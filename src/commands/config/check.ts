@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
-import {ConfigCommand} from '../../cli/base/config.js'
-import {checkProfiles} from '../../config/check.js'
-import {ConfigError, NoProfile} from '../../lib/errors.js'
-import {pluralize} from '../../lib/text.js'
+import {ConfigCommand} from '../../cli/base/config.ts'
+import {checkProfiles} from '../../config/check.ts'
+import {ConfigError, NoProfile} from '../../lib/errors.ts'
+import {pluralize} from '../../lib/text.ts'
 
 export default class Check extends ConfigCommand<typeof Check> {
   static override summary = 'Validate the configuration file'

@@ -1,8 +1,8 @@
-import {ConfigCommand} from '../../cli/base/config.js'
-import {completeSettings, parseSettings, settingArgs, settingFlags} from '../../cli/flags/profile_settings.js'
-import {repeatable} from '../../cli/parser/flags.js'
-import {type ProfileChanges, upsertProfile} from '../../config/file/edits.js'
-import {NoProfile} from '../../lib/errors.js'
+import {ConfigCommand} from '../../cli/base/config.ts'
+import {completeSettings, parseSettings, settingArgs, settingFlags} from '../../cli/flags/profile_settings.ts'
+import {repeatable} from '../../cli/parser/flags.ts'
+import {type ProfileChanges, upsertProfile} from '../../config/file/edits.ts'
+import {NoProfile} from '../../lib/errors.ts'
 
 export default class Edit extends ConfigCommand<typeof Edit> {
   static override summary = 'Change settings of a profile'

@@ -1,8 +1,8 @@
-import {ConfigCommand} from '../../cli/base/config.js'
-import {readProfiles} from '../../config/profiles.js'
-import {isTable} from '../../config/toml.js'
-import {compareBytes} from '../../lib/byte_order.js'
-import {redactSecrets, stripUserinfo} from '../../lib/redact.js'
+import {ConfigCommand} from '../../cli/base/config.ts'
+import {readProfiles} from '../../config/profiles.ts'
+import {isTable} from '../../config/toml.ts'
+import {compareBytes} from '../../lib/byte_order.ts'
+import {redactSecrets, stripUserinfo} from '../../lib/redact.ts'
 
 export default class List extends ConfigCommand<typeof List> {
   static override summary = 'List the profiles'

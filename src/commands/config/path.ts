@@ -1,5 +1,5 @@
-import {ConfigCommand} from '../../cli/base/config.js'
-import {findExplicitConfig, locateConfig} from '../../config/profiles.js'
+import {ConfigCommand} from '../../cli/base/config.ts'
+import {findExplicitConfig, locateConfig} from '../../config/profiles.ts'
 
 export default class Path extends ConfigCommand<typeof Path> {
   static override summary = 'Print the path of the configuration file, whether it exists or not'

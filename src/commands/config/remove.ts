@@ -1,13 +1,13 @@
 import {existsSync} from 'node:fs'
 import * as Args from '@oclif/core/args'
-import {ConfigCommand} from '../../cli/base/config.js'
-import {ifExistsFlag} from '../../cli/parser/flags.js'
-import {omitClusterVariables} from '../../config/clusters.js'
-import {removeProfile} from '../../config/file/edits.js'
-import {TokenFile} from '../../config/oauth/token_file.js'
-import type {Profiles} from '../../config/profiles.js'
-import {readLayers} from '../../config/sources.js'
-import {ignoreError, NoProfile, ToolError} from '../../lib/errors.js'
+import {ConfigCommand} from '../../cli/base/config.ts'
+import {ifExistsFlag} from '../../cli/parser/flags.ts'
+import {omitClusterVariables} from '../../config/clusters.ts'
+import {removeProfile} from '../../config/file/edits.ts'
+import {TokenFile} from '../../config/oauth/token_file.ts'
+import type {Profiles} from '../../config/profiles.ts'
+import {readLayers} from '../../config/sources.ts'
+import {ignoreError, NoProfile, ToolError} from '../../lib/errors.ts'
 
 export default class Remove extends ConfigCommand<typeof Remove> {
   static override summary = 'Remove a profile from the configuration file'
@@ -54,7 +54,7 @@ export default class Remove extends ConfigCommand<typeof Remove> {
 
   /** Throws if the profile's settings are invalid. The caller must then still remove the profile. */
   async #resolveSignOn(profile: string) {
-    const {SingleSignOn} = await import('../../config/oauth/single_sign_on.js')
+    const {SingleSignOn} = await import('../../config/oauth/single_sign_on.ts')
     const context = omitClusterVariables(this.context)
     return SingleSignOn.resolve(context, await readLayers({config: this.file, profile: [profile]}, context))
   }

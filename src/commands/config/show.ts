@@ -1,5 +1,5 @@
-import {ConfigCommand} from '../../cli/base/config.js'
-import {listEffectiveSettings} from '../../config/effective.js'
+import {ConfigCommand} from '../../cli/base/config.ts'
+import {listEffectiveSettings} from '../../config/effective.ts'
 
 export default class Show extends ConfigCommand<typeof Show> {
   static override summary = 'Show the effective settings and their sources'

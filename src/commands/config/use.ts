@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
-import {ConfigCommand} from '../../cli/base/config.js'
-import {setTopLevelKey} from '../../config/file/edits.js'
-import {currentProfileKey} from '../../config/profiles.js'
-import {NoProfile} from '../../lib/errors.js'
+import {ConfigCommand} from '../../cli/base/config.ts'
+import {setTopLevelKey} from '../../config/file/edits.ts'
+import {currentProfileKey} from '../../config/profiles.ts'
+import {NoProfile} from '../../lib/errors.ts'
 
 export default class Use extends ConfigCommand<typeof Use> {
   static override summary = 'Set the current profile'

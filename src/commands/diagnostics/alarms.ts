@@ -1,6 +1,6 @@
-import {StatusCommand} from '../../cli/base/status.js'
-import {formatAlarms, toAlarmsObject} from '../../cli/views/checks.js'
-import * as health from '../../client/api/health.js'
+import {StatusCommand} from '../../cli/base/status.ts'
+import {formatAlarms, toAlarmsObject} from '../../cli/views/checks.ts'
+import * as health from '../../client/api/health.ts'
 
 export default class Alarms extends StatusCommand<typeof Alarms> {
   static override summary = 'List the resource alarms in effect in the cluster'

@@ -1,4 +1,4 @@
-import {ViaCommand} from '../../cli/base/via.js'
+import {ViaCommand} from '../../cli/base/via.ts'
 
 export default class Certificates extends ViaCommand<typeof Certificates> {
   static override summary = "Show the certificates of the node's TLS listeners"

@@ -1,7 +1,7 @@
-import {CheckCommand} from '../../cli/base/check.js'
-import {formatAlarms, toAlarmsObject} from '../../cli/views/checks.js'
-import * as health from '../../client/api/health.js'
-import type {CheckResult} from '../../output/check_result.js'
+import {CheckCommand} from '../../cli/base/check.ts'
+import {formatAlarms, toAlarmsObject} from '../../cli/views/checks.ts'
+import * as health from '../../client/api/health.ts'
+import type {CheckResult} from '../../output/check_result.ts'
 
 export default class CheckAlarms extends CheckCommand<typeof CheckAlarms> {
   static override summary = 'Fail if a resource alarm is in effect in the cluster'

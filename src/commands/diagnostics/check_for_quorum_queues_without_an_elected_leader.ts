@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {CheckCommand} from '../../cli/base/check.js'
-import {vhost} from '../../cli/parser/flags.js'
-import {toCriticalQueuesObject} from '../../cli/views/checks.js'
-import * as health from '../../client/api/health.js'
-import type {CheckResult} from '../../output/check_result.js'
+import {CheckCommand} from '../../cli/base/check.ts'
+import {vhost} from '../../cli/parser/flags.ts'
+import {toCriticalQueuesObject} from '../../cli/views/checks.ts'
+import * as health from '../../client/api/health.ts'
+import type {CheckResult} from '../../output/check_result.ts'
 
 export default class CheckForQuorumQueuesWithoutAnElectedLeader extends CheckCommand<
   typeof CheckForQuorumQueuesWithoutAnElectedLeader

@@ -1,10 +1,10 @@
-import {CheckCommand} from '../../cli/base/check.js'
-import {mirroringPolicyColumns} from '../../cli/flags/policies.js'
-import * as policies from '../../client/api/policies/index.js'
-import {termMap} from '../../lib/erlang/term.js'
-import type {NamedPolicy} from '../../model/policy.js'
-import type {CheckResult} from '../../output/check_result.js'
-import {toRow} from '../../output/columns.js'
+import {CheckCommand} from '../../cli/base/check.ts'
+import {mirroringPolicyColumns} from '../../cli/flags/policies.ts'
+import * as policies from '../../client/api/policies/index.ts'
+import {termMap} from '../../lib/erlang/term.ts'
+import type {NamedPolicy} from '../../model/policy.ts'
+import type {CheckResult} from '../../output/check_result.ts'
+import {toRow} from '../../output/columns.ts'
 
 export default class CheckIfClusterHasClassicQueueMirroringPolicy extends CheckCommand<
   typeof CheckIfClusterHasClassicQueueMirroringPolicy

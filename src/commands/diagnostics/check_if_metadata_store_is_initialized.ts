@@ -1,7 +1,7 @@
-import {CheckCommand} from '../../cli/base/check.js'
-import {createMetadataStoreResult} from '../../cli/views/checks.js'
-import * as health from '../../client/api/health.js'
-import type {CheckResult} from '../../output/check_result.js'
+import {CheckCommand} from '../../cli/base/check.ts'
+import {createMetadataStoreResult} from '../../cli/views/checks.ts'
+import * as health from '../../client/api/health.ts'
+import type {CheckResult} from '../../output/check_result.ts'
 
 export default class CheckIfMetadataStoreIsInitialized extends CheckCommand<typeof CheckIfMetadataStoreIsInitialized> {
   static override summary = "Fail if the node's metadata store is not ready yet"

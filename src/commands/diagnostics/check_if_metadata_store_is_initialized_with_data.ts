@@ -1,7 +1,7 @@
-import {CheckCommand} from '../../cli/base/check.js'
-import {createMetadataStoreResult} from '../../cli/views/checks.js'
-import * as health from '../../client/api/health.js'
-import type {CheckResult} from '../../output/check_result.js'
+import {CheckCommand} from '../../cli/base/check.ts'
+import {createMetadataStoreResult} from '../../cli/views/checks.ts'
+import * as health from '../../client/api/health.ts'
+import type {CheckResult} from '../../output/check_result.ts'
 
 export default class CheckIfMetadataStoreIsInitializedWithData extends CheckCommand<
   typeof CheckIfMetadataStoreIsInitializedWithData

@@ -1,7 +1,7 @@
-import {CheckCommand} from '../../cli/base/check.js'
-import {createQueuesResult} from '../../cli/views/checks.js'
-import * as quorumStatus from '../../client/api/queues/quorum_status.js'
-import type {CheckResult} from '../../output/check_result.js'
+import {CheckCommand} from '../../cli/base/check.ts'
+import {createQueuesResult} from '../../cli/views/checks.ts'
+import * as quorumStatus from '../../client/api/queues/quorum_status.ts'
+import type {CheckResult} from '../../output/check_result.ts'
 
 export default class CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync extends CheckCommand<
   typeof CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync

@@ -1,8 +1,8 @@
-import {CheckCommand} from '../../cli/base/check.js'
-import {createQueuesResult, createSingleNodeResult} from '../../cli/views/checks.js'
-import * as health from '../../client/api/health.js'
-import {nodeSupports} from '../../client/api/versions.js'
-import type {CheckResult} from '../../output/check_result.js'
+import {CheckCommand} from '../../cli/base/check.ts'
+import {createQueuesResult, createSingleNodeResult} from '../../cli/views/checks.ts'
+import * as health from '../../client/api/health.ts'
+import {nodeSupports} from '../../client/api/versions.ts'
+import type {CheckResult} from '../../output/check_result.ts'
 
 export default class CheckIfNodeIsMirrorSyncCritical extends CheckCommand<typeof CheckIfNodeIsMirrorSyncCritical> {
   static override summary = 'Fail if the node has the only synchronised copy of a mirrored queue'

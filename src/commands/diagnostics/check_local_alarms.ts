@@ -1,8 +1,8 @@
-import {CheckCommand} from '../../cli/base/check.js'
-import {formatAlarms, toAlarmsObject} from '../../cli/views/checks.js'
-import * as health from '../../client/api/health.js'
-import {nodeSupports} from '../../client/api/versions.js'
-import type {CheckResult} from '../../output/check_result.js'
+import {CheckCommand} from '../../cli/base/check.ts'
+import {formatAlarms, toAlarmsObject} from '../../cli/views/checks.ts'
+import * as health from '../../client/api/health.ts'
+import {nodeSupports} from '../../client/api/versions.ts'
+import type {CheckResult} from '../../output/check_result.ts'
 
 export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlarms> {
   static override summary = 'Fail if a resource alarm is in effect on the node'

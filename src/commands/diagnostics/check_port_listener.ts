@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
-import {CheckCommand} from '../../cli/base/check.js'
-import {formatPorts, sortListeners, toListenerMap} from '../../cli/views/listeners.js'
-import * as cluster from '../../client/api/cluster.js'
-import {UsageError} from '../../lib/errors.js'
-import type {CheckResult} from '../../output/check_result.js'
+import {CheckCommand} from '../../cli/base/check.ts'
+import {formatPorts, sortListeners, toListenerMap} from '../../cli/views/listeners.ts'
+import * as cluster from '../../client/api/cluster.ts'
+import {UsageError} from '../../lib/errors.ts'
+import type {CheckResult} from '../../output/check_result.ts'
 
 export default class CheckPortListener extends CheckCommand<typeof CheckPortListener> {
   static override summary = 'Fail if the node does not listen on a port'

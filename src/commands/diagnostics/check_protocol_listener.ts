@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
-import {CheckCommand} from '../../cli/base/check.js'
-import {normalizeProtocol} from '../../cli/flags/protocols.js'
-import {sortListeners, toListenerMap} from '../../cli/views/listeners.js'
-import * as cluster from '../../client/api/cluster.js'
-import {compareBytes} from '../../lib/byte_order.js'
-import type {CheckResult} from '../../output/check_result.js'
+import {CheckCommand} from '../../cli/base/check.ts'
+import {normalizeProtocol} from '../../cli/flags/protocols.ts'
+import {sortListeners, toListenerMap} from '../../cli/views/listeners.ts'
+import * as cluster from '../../client/api/cluster.ts'
+import {compareBytes} from '../../lib/byte_order.ts'
+import type {CheckResult} from '../../output/check_result.ts'
 
 export default class CheckProtocolListener extends CheckCommand<typeof CheckProtocolListener> {
   static override summary = 'Fail if the node has no listener for a protocol'

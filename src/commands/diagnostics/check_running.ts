@@ -1,8 +1,8 @@
-import {CheckCommand} from '../../cli/base/check.js'
-import {formatRunningState} from '../../cli/views/checks.js'
-import * as cluster from '../../client/api/cluster.js'
-import * as nodes from '../../client/api/nodes/index.js'
-import type {CheckResult} from '../../output/check_result.js'
+import {CheckCommand} from '../../cli/base/check.ts'
+import {formatRunningState} from '../../cli/views/checks.ts'
+import * as cluster from '../../client/api/cluster.ts'
+import * as nodes from '../../client/api/nodes/index.ts'
+import type {CheckResult} from '../../output/check_result.ts'
 
 export default class CheckRunning extends CheckCommand<typeof CheckRunning> {
   static override summary = 'Fail if RabbitMQ is not fully booted on the node'

@@ -1,7 +1,7 @@
-import {CheckCommand} from '../../cli/base/check.js'
-import * as health from '../../client/api/health.js'
-import * as vhosts from '../../client/api/vhosts/index.js'
-import type {CheckResult} from '../../output/check_result.js'
+import {CheckCommand} from '../../cli/base/check.ts'
+import * as health from '../../client/api/health.ts'
+import * as vhosts from '../../client/api/vhosts/index.ts'
+import type {CheckResult} from '../../output/check_result.ts'
 
 export default class CheckVirtualHosts extends CheckCommand<typeof CheckVirtualHosts> {
   static override summary = 'Fail if a virtual host is down on the node'

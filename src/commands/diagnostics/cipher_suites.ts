@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
-import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
-import {timeout} from '../../cli/parser/flags.js'
-import {UsageError} from '../../lib/errors.js'
+import {runtimeStateReason, ViaCommand} from '../../cli/base/via.ts'
+import {timeout} from '../../cli/parser/flags.ts'
+import {UsageError} from '../../lib/errors.ts'
 
 export default class CipherSuites extends ViaCommand<typeof CipherSuites> {
   static override summary = 'List the TLS cipher suites that the node supports'

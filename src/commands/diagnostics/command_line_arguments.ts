@@ -1,4 +1,4 @@
-import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
+import {runtimeStateReason, ViaCommand} from '../../cli/base/via.ts'
 
 export default class CommandLineArguments extends ViaCommand<typeof CommandLineArguments> {
   static override summary = "Show the command-line arguments of the node's runtime"

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../../cli/base/via.js'
-import {vhost} from '../../cli/parser/flags.js'
+import {ViaCommand} from '../../cli/base/via.ts'
+import {vhost} from '../../cli/parser/flags.ts'
 
 export default class ConsistentHashExchangeRingState extends ViaCommand<typeof ConsistentHashExchangeRingState> {
   static override summary = 'Show how a consistent hash exchange distributes messages to its queues'

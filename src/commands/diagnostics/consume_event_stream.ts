@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
-import {followsNodeReason, ViaCommand} from '../../cli/base/via.js'
-import {durationFlag} from '../../cli/flags/node_flags.js'
-import {timeout} from '../../cli/parser/flags.js'
+import {followsNodeReason, ViaCommand} from '../../cli/base/via.ts'
+import {durationFlag} from '../../cli/flags/node_flags.ts'
+import {timeout} from '../../cli/parser/flags.ts'
 
 export default class ConsumeEventStream extends ViaCommand<typeof ConsumeEventStream> {
   static override summary = "Follow the node's internal events, one JSON object per line"

@@ -1,4 +1,4 @@
-import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
+import {runtimeStateReason, ViaCommand} from '../../cli/base/via.ts'
 
 export default class CoordinatorStatus extends ViaCommand<typeof CoordinatorStatus> {
   static override summary = 'Show the Raft state of the stream coordinator'

@@ -1,4 +1,4 @@
-import {nodeSettingReason, ViaCommand} from '../../cli/base/via.js'
+import {nodeSettingReason, ViaCommand} from '../../cli/base/via.ts'
 
 export default class DisableAuthAttemptSourceTracking extends ViaCommand<typeof DisableAuthAttemptSourceTracking> {
   static override summary = 'Stop counting login attempts by client address'

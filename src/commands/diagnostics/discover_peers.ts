@@ -1,5 +1,5 @@
-import {runsCodeReason, ViaCommand} from '../../cli/base/via.js'
-import {timeout} from '../../cli/parser/flags.js'
+import {runsCodeReason, ViaCommand} from '../../cli/base/via.ts'
+import {timeout} from '../../cli/parser/flags.ts'
 
 export default class DiscoverPeers extends ViaCommand<typeof DiscoverPeers> {
   static override summary = 'Run peer discovery on the node and list the nodes it finds'

@@ -1,4 +1,4 @@
-import {nodeSettingReason, ViaCommand} from '../../cli/base/via.js'
+import {nodeSettingReason, ViaCommand} from '../../cli/base/via.ts'
 
 export default class EnableAuthAttemptSourceTracking extends ViaCommand<typeof EnableAuthAttemptSourceTracking> {
   static override summary = 'Count login attempts by client address'

@@ -1,5 +1,5 @@
-import {ViaCommand} from '../../cli/base/via.js'
-import {timeout} from '../../cli/parser/flags.js'
+import {ViaCommand} from '../../cli/base/via.ts'
+import {timeout} from '../../cli/parser/flags.ts'
 
 export default class ErlangCookieHash extends ViaCommand<typeof ErlangCookieHash> {
   static override summary = "Print the MD5 hash of the node's Erlang cookie"

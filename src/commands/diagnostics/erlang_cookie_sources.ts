@@ -1,8 +1,8 @@
-import {BaseCommand} from '../../cli/base/base.js'
-import {timeout} from '../../cli/parser/flags.js'
-import {findCookieSources, formatCookieSources, toCookieSourceTerms} from '../../cli/views/cookie_sources.js'
-import {termMap} from '../../lib/erlang/term.js'
-import {bold} from '../../output/io.js'
+import {BaseCommand} from '../../cli/base/base.ts'
+import {timeout} from '../../cli/parser/flags.ts'
+import {findCookieSources, formatCookieSources, toCookieSourceTerms} from '../../cli/views/cookie_sources.ts'
+import {termMap} from '../../lib/erlang/term.ts'
+import {bold} from '../../output/io.ts'
 
 export default class ErlangCookieSources extends BaseCommand<typeof ErlangCookieSources> {
   static override summary = 'Show where the RabbitMQ CLI tools look for the Erlang cookie on this machine'

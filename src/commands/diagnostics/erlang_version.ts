@@ -1,8 +1,8 @@
 import * as Flags from '@oclif/core/flags'
-import {StatusCommand} from '../../cli/base/status.js'
-import {timeout} from '../../cli/parser/flags.js'
-import * as overview from '../../client/api/overview.js'
-import {MissingFromApi} from '../../lib/errors.js'
+import {StatusCommand} from '../../cli/base/status.ts'
+import {timeout} from '../../cli/parser/flags.ts'
+import * as overview from '../../client/api/overview.ts'
+import {MissingFromApi} from '../../lib/errors.ts'
 
 export default class ErlangVersion extends StatusCommand<typeof ErlangVersion> {
   static override summary = 'Print the Erlang/OTP version of the node'

@@ -1,6 +1,6 @@
-import {StatusCommand} from '../../cli/base/status.js'
-import * as cluster from '../../client/api/cluster.js'
-import * as nodes from '../../client/api/nodes/index.js'
+import {StatusCommand} from '../../cli/base/status.ts'
+import * as cluster from '../../client/api/cluster.ts'
+import * as nodes from '../../client/api/nodes/index.ts'
 
 export default class IsBooting extends StatusCommand<typeof IsBooting> {
   static override summary = 'Show whether RabbitMQ is booting on the node'

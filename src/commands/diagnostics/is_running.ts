@@ -1,7 +1,7 @@
-import {StatusCommand} from '../../cli/base/status.js'
-import {formatRunningState} from '../../cli/views/checks.js'
-import * as cluster from '../../client/api/cluster.js'
-import * as nodes from '../../client/api/nodes/index.js'
+import {StatusCommand} from '../../cli/base/status.ts'
+import {formatRunningState} from '../../cli/views/checks.ts'
+import * as cluster from '../../client/api/cluster.ts'
+import * as nodes from '../../client/api/nodes/index.ts'
 
 export default class IsRunning extends StatusCommand<typeof IsRunning> {
   static override summary = 'Show whether RabbitMQ is fully booted on the node'

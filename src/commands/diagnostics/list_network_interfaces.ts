@@ -1,6 +1,6 @@
-import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
-import {offlineFlag} from '../../cli/flags/node_flags.js'
-import {timeout} from '../../cli/parser/flags.js'
+import {runtimeStateReason, ViaCommand} from '../../cli/base/via.ts'
+import {offlineFlag} from '../../cli/flags/node_flags.ts'
+import {timeout} from '../../cli/parser/flags.ts'
 
 export default class ListNetworkInterfaces extends ViaCommand<typeof ListNetworkInterfaces> {
   static override summary = "List the network interfaces of the node's machine"

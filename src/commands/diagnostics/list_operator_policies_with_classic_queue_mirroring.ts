@@ -1,7 +1,7 @@
-import {ListCommand} from '../../cli/base/list.js'
-import {mirroringPolicyColumns} from '../../cli/flags/policies.js'
-import * as policies from '../../client/api/policies/index.js'
-import type {NamedPolicy} from '../../model/policy.js'
+import {ListCommand} from '../../cli/base/list.ts'
+import {mirroringPolicyColumns} from '../../cli/flags/policies.ts'
+import * as policies from '../../client/api/policies/index.ts'
+import type {NamedPolicy} from '../../model/policy.ts'
 
 export default class ListOperatorPoliciesWithClassicQueueMirroring extends ListCommand<
   typeof ListOperatorPoliciesWithClassicQueueMirroring,

@@ -1,7 +1,7 @@
-import {StatusCommand} from '../../cli/base/status.js'
-import {formatListenerLine, sortListeners, toListenerMap, toListenerRow} from '../../cli/views/listeners.js'
-import * as cluster from '../../client/api/cluster.js'
-import {termMap} from '../../lib/erlang/term.js'
+import {StatusCommand} from '../../cli/base/status.ts'
+import {formatListenerLine, sortListeners, toListenerMap, toListenerRow} from '../../cli/views/listeners.ts'
+import * as cluster from '../../client/api/cluster.ts'
+import {termMap} from '../../lib/erlang/term.ts'
 
 export default class Listeners extends StatusCommand<typeof Listeners> {
   static override summary = 'List the interfaces, ports and protocols that the node listens on'

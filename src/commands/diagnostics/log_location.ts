@@ -1,8 +1,8 @@
 import * as Flags from '@oclif/core/flags'
-import {StatusCommand} from '../../cli/base/status.js'
-import {timeout} from '../../cli/parser/flags.js'
-import * as nodes from '../../client/api/nodes/index.js'
-import {ToolError} from '../../lib/errors.js'
+import {StatusCommand} from '../../cli/base/status.ts'
+import {timeout} from '../../cli/parser/flags.ts'
+import * as nodes from '../../client/api/nodes/index.ts'
+import {ToolError} from '../../lib/errors.ts'
 
 export default class LogLocation extends StatusCommand<typeof LogLocation> {
   static override summary = "Print the path of the node's log file"

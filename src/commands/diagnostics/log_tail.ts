@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
-import {nodeFilesReason, ViaCommand} from '../../cli/base/via.js'
-import {timeout} from '../../cli/parser/flags.js'
+import {nodeFilesReason, ViaCommand} from '../../cli/base/via.ts'
+import {timeout} from '../../cli/parser/flags.ts'
 
 export default class LogTail extends ViaCommand<typeof LogTail> {
   static override summary = "Print the last lines of the node's log"

@@ -1,6 +1,6 @@
-import {followsNodeReason, ViaCommand} from '../../cli/base/via.js'
-import {durationFlag} from '../../cli/flags/node_flags.js'
-import {timeout} from '../../cli/parser/flags.js'
+import {followsNodeReason, ViaCommand} from '../../cli/base/via.ts'
+import {durationFlag} from '../../cli/flags/node_flags.ts'
+import {timeout} from '../../cli/parser/flags.ts'
 
 export default class LogTailStream extends ViaCommand<typeof LogTailStream> {
   static override summary = "Follow the node's log"

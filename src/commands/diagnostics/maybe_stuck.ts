@@ -1,5 +1,5 @@
-import {runsCodeReason, ViaCommand} from '../../cli/base/via.js'
-import {timeout} from '../../cli/parser/flags.js'
+import {runsCodeReason, ViaCommand} from '../../cli/base/via.ts'
+import {timeout} from '../../cli/parser/flags.ts'
 
 export default class MaybeStuck extends ViaCommand<typeof MaybeStuck> {
   static override summary = 'Find processes on the node that may be stuck'

@@ -1,10 +1,10 @@
 import * as Flags from '@oclif/core/flags'
-import {StatusCommand} from '../../cli/base/status.js'
-import {timeout, watchFlag} from '../../cli/parser/flags.js'
-import {toMemoryReport} from '../../cli/views/memory.js'
-import {isUnit} from '../../cli/views/units.js'
-import * as nodes from '../../client/api/nodes/index.js'
-import {UsageError} from '../../lib/errors.js'
+import {StatusCommand} from '../../cli/base/status.ts'
+import {timeout, watchFlag} from '../../cli/parser/flags.ts'
+import {toMemoryReport} from '../../cli/views/memory.ts'
+import {isUnit} from '../../cli/views/units.ts'
+import * as nodes from '../../client/api/nodes/index.ts'
+import {UsageError} from '../../lib/errors.ts'
 
 export default class MemoryBreakdown extends StatusCommand<typeof MemoryBreakdown> {
   static override summary = "Show what uses the node's memory"

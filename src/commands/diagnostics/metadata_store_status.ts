@@ -1,4 +1,4 @@
-import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
+import {runtimeStateReason, ViaCommand} from '../../cli/base/via.ts'
 
 export default class MetadataStoreStatus extends ViaCommand<typeof MetadataStoreStatus> {
   static override summary = 'Show the Raft state of the metadata store'

@@ -1,5 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import {runsCodeReason, ViaCommand} from '../../cli/base/via.js'
+import {runsCodeReason, ViaCommand} from '../../cli/base/via.ts'
 
 export default class Observer extends ViaCommand<typeof Observer> {
   static override summary = 'Monitor the node interactively in the terminal'

@@ -1,5 +1,5 @@
-import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
-import {timeout} from '../../cli/parser/flags.js'
+import {runtimeStateReason, ViaCommand} from '../../cli/base/via.ts'
+import {timeout} from '../../cli/parser/flags.ts'
 
 export default class OsEnv extends ViaCommand<typeof OsEnv> {
   static override summary = 'Show the RabbitMQ environment variables of the node'

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {runsCodeReason, ViaCommand} from '../../cli/base/via.js'
-import {vhost} from '../../cli/parser/flags.js'
+import {runsCodeReason, ViaCommand} from '../../cli/base/via.ts'
+import {vhost} from '../../cli/parser/flags.ts'
 
 export default class ReclaimQuorumMemory extends ViaCommand<typeof ReclaimQuorumMemory> {
   static override summary = 'Compact the log of a quorum queue'

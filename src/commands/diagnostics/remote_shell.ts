@@ -1,4 +1,4 @@
-import {runsCodeReason, ViaCommand} from '../../cli/base/via.js'
+import {runsCodeReason, ViaCommand} from '../../cli/base/via.ts'
 
 export default class RemoteShell extends ViaCommand<typeof RemoteShell> {
   static override summary = 'Open an Erlang shell on the node'

@@ -1,6 +1,6 @@
-import {ApiCommand} from '../../cli/base/api.js'
-import * as attempts from '../../client/api/auth_attempts.js'
-import {termMap} from '../../lib/erlang/term.js'
+import {ApiCommand} from '../../cli/base/api.ts'
+import * as attempts from '../../client/api/auth_attempts.ts'
+import {termMap} from '../../lib/erlang/term.ts'
 
 export default class ResetNodeAuthAttemptMetrics extends ApiCommand<typeof ResetNodeAuthAttemptMetrics> {
   static override summary = "Reset the node's authentication attempt counters"

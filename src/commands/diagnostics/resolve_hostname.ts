@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {BaseCommand} from '../../cli/base/base.js'
-import {qualifyNodeName} from '../../config/node_name.js'
-import {UsageError} from '../../lib/errors.js'
-import {lookUpAddresses} from '../../operations/diagnostics/connectivity/network.js'
+import {BaseCommand} from '../../cli/base/base.ts'
+import {qualifyNodeName} from '../../config/node_name.ts'
+import {UsageError} from '../../lib/errors.ts'
+import {lookUpAddresses} from '../../operations/diagnostics/connectivity/network.ts'
 
 export default class ResolveHostname extends BaseCommand<typeof ResolveHostname> {
   static override summary = 'Resolve a host name to its addresses'

@@ -1,5 +1,5 @@
-import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
-import {offlineFlag} from '../../cli/flags/node_flags.js'
+import {runtimeStateReason, ViaCommand} from '../../cli/base/via.ts'
+import {offlineFlag} from '../../cli/flags/node_flags.ts'
 
 export default class ResolverInfo extends ViaCommand<typeof ResolverInfo> {
   static override summary = "Show how the node's runtime resolves host names"

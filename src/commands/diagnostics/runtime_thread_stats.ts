@@ -1,5 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
+import {runtimeStateReason, ViaCommand} from '../../cli/base/via.ts'
 
 export default class RuntimeThreadStats extends ViaCommand<typeof RuntimeThreadStats> {
   static override summary = "Measure the activity of the node's runtime threads"

@@ -1,5 +1,5 @@
-import {StatusCommand} from '../../cli/base/status.js'
-import * as overview from '../../client/api/overview.js'
+import {StatusCommand} from '../../cli/base/status.ts'
+import * as overview from '../../client/api/overview.ts'
 
 export default class ServerVersion extends StatusCommand<typeof ServerVersion> {
   static override summary = 'Print the RabbitMQ version of the node'

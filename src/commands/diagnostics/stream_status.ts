@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
-import {vhost} from '../../cli/parser/flags.js'
+import {runtimeStateReason, ViaCommand} from '../../cli/base/via.ts'
+import {vhost} from '../../cli/parser/flags.ts'
 
 export default class StreamStatus extends ViaCommand<typeof StreamStatus> {
   static override summary = 'Show the replicas of a stream'

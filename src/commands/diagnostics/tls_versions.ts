@@ -1,5 +1,5 @@
-import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
-import {timeout} from '../../cli/parser/flags.js'
+import {runtimeStateReason, ViaCommand} from '../../cli/base/via.ts'
+import {timeout} from '../../cli/parser/flags.ts'
 
 export default class TlsVersions extends ViaCommand<typeof TlsVersions> {
   static override summary = 'List the TLS versions that the node supports'

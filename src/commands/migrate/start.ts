@@ -1,25 +1,25 @@
 import * as Flags from '@oclif/core/flags'
-import {clusterFlags, MigrationCommand, queueTypeFlag} from '../../cli/base/migration.js'
-import {dataLossFlags, resolveConsent} from '../../cli/flags/data_loss.js'
-import {planFlags} from '../../cli/plans/plan_runner.js'
-import {listNamedVhosts} from '../../client/api/lookup.js'
-import * as vhosts from '../../client/api/vhosts/index.js'
-import {isPartialFailure, NothingChanged, ProblemList, ToolError, UsageError} from '../../lib/errors.js'
-import {mapConcurrently} from '../../lib/parallel.js'
-import {pluralize} from '../../lib/text.js'
-import type {Risk} from '../../model/risks/risk.js'
-import {keyOf} from '../../model/topology.js'
-import {createLinks, waitForLinks} from '../../operations/migrate/links.js'
+import {clusterFlags, MigrationCommand, queueTypeFlag} from '../../cli/base/migration.ts'
+import {dataLossFlags, resolveConsent} from '../../cli/flags/data_loss.ts'
+import {planFlags} from '../../cli/plans/plan_runner.ts'
+import {listNamedVhosts} from '../../client/api/lookup.ts'
+import * as vhosts from '../../client/api/vhosts/index.ts'
+import {isPartialFailure, NothingChanged, ProblemList, ToolError, UsageError} from '../../lib/errors.ts'
+import {mapConcurrently} from '../../lib/parallel.ts'
+import {pluralize} from '../../lib/text.ts'
+import type {Risk} from '../../model/risks/risk.ts'
+import {keyOf} from '../../model/topology.ts'
+import {createLinks, waitForLinks} from '../../operations/migrate/links.ts'
 import {
   findShovelRisks,
   isExpiringDelayQueue,
   listQueuePairs,
   type QueuePair,
-} from '../../operations/migrate/queue_pairs.js'
-import {type MigrationStep, preflightOwnCredentials} from '../../operations/migrate/requirements.js'
-import {ensureShovelUser, removeShovelUsers} from '../../operations/migrate/shovel_users.js'
-import {fetchStoredLinks, type MigrationLink} from '../../operations/migrate/stored_links.js'
-import {describeAmqp10Loss, listAmqp10Vhosts} from '../../operations/state/amqp10.js'
+} from '../../operations/migrate/queue_pairs.ts'
+import {type MigrationStep, preflightOwnCredentials} from '../../operations/migrate/requirements.ts'
+import {ensureShovelUser, removeShovelUsers} from '../../operations/migrate/shovel_users.ts'
+import {fetchStoredLinks, type MigrationLink} from '../../operations/migrate/stored_links.ts'
+import {describeAmqp10Loss, listAmqp10Vhosts} from '../../operations/state/amqp10.ts'
 
 export default class Start extends MigrationCommand<typeof Start> {
   static override summary = 'Start a blue-green migration: copy definitions and connect the queues'

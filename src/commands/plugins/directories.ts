@@ -1,8 +1,8 @@
-import {StatusCommand} from '../../cli/base/status.js'
-import {assertOnlineMode, pluginModeFlags} from '../../cli/flags/node_flags.js'
-import * as environment from '../../client/api/nodes/environment.js'
-import {getProplistValue, parseTerm, termToString} from '../../lib/erlang/parse.js'
-import {MissingFromApi} from '../../lib/errors.js'
+import {StatusCommand} from '../../cli/base/status.ts'
+import {assertOnlineMode, pluginModeFlags} from '../../cli/flags/node_flags.ts'
+import * as environment from '../../client/api/nodes/environment.ts'
+import {getProplistValue, parseTerm, termToString} from '../../lib/erlang/parse.ts'
+import {MissingFromApi} from '../../lib/errors.ts'
 
 const labels = {
   plugins_dir: 'Plugin archives directory',

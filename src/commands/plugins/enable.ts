@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {PluginsCommand} from '../../cli/base/plugins.js'
-import {assertPluginSelection, pluginModeFlags} from '../../cli/flags/node_flags.js'
-import {type Plugin, staysEnabled} from '../../client/api/nodes/plugins.js'
+import {PluginsCommand} from '../../cli/base/plugins.ts'
+import {assertPluginSelection, pluginModeFlags} from '../../cli/flags/node_flags.ts'
+import {type Plugin, staysEnabled} from '../../client/api/nodes/plugins.ts'
 
 export default class Enable extends PluginsCommand<typeof Enable> {
   static override summary = 'Enable plugins'

@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {StatusCommand} from '../../cli/base/status.js'
-import {assertOnlineMode} from '../../cli/flags/node_flags.js'
-import {pluginDelayLimitation} from '../../cli/views/plugins.js'
-import * as plugins from '../../client/api/nodes/plugins.js'
+import {StatusCommand} from '../../cli/base/status.ts'
+import {assertOnlineMode} from '../../cli/flags/node_flags.ts'
+import {pluginDelayLimitation} from '../../cli/views/plugins.ts'
+import * as plugins from '../../client/api/nodes/plugins.ts'
 
 export default class IsEnabled extends StatusCommand<typeof IsEnabled> {
   static override summary = 'Fail if any of the plugins is not enabled on a node'

@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {StatusCommand} from '../../cli/base/status.js'
-import {formatPlugins, pluginDelayLimitation, toPluginsTerm} from '../../cli/views/plugins.js'
-import * as plugins from '../../client/api/nodes/plugins.js'
-import {UsageError} from '../../lib/errors.js'
-import {compileFilterPattern} from '../../model/byte_pattern.js'
+import {StatusCommand} from '../../cli/base/status.ts'
+import {formatPlugins, pluginDelayLimitation, toPluginsTerm} from '../../cli/views/plugins.ts'
+import * as plugins from '../../client/api/nodes/plugins.ts'
+import {UsageError} from '../../lib/errors.ts'
+import {compileFilterPattern} from '../../model/byte_pattern.ts'
 
 export default class List extends StatusCommand<typeof List> {
   static override summary = 'List the plugins that are enabled on a node'

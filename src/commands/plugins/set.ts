@@ -1,8 +1,8 @@
 import {isDeepStrictEqual} from 'node:util'
 import * as Args from '@oclif/core/args'
-import {PluginsCommand} from '../../cli/base/plugins.js'
-import {assertSingleMode, pluginModeFlags} from '../../cli/flags/node_flags.js'
-import type {Plugin} from '../../client/api/nodes/plugins.js'
+import {PluginsCommand} from '../../cli/base/plugins.ts'
+import {assertSingleMode, pluginModeFlags} from '../../cli/flags/node_flags.ts'
+import type {Plugin} from '../../client/api/nodes/plugins.ts'
 
 export default class SetPlugins extends PluginsCommand<typeof SetPlugins> {
   static override summary = 'Enable the given plugins and disable all others'

@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../../cli/base/action.js'
-import {assertMembership, membershipFlag} from '../../cli/flags/replicas.js'
-import {timeout, vhost} from '../../cli/parser/flags.js'
-import * as replicas from '../../client/api/queues/replicas.js'
+import {ActionCommand} from '../../cli/base/action.ts'
+import {assertMembership, membershipFlag} from '../../cli/flags/replicas.ts'
+import {timeout, vhost} from '../../cli/parser/flags.ts'
+import * as replicas from '../../client/api/queues/replicas.ts'
 
 export default class AddMember extends ActionCommand<typeof AddMember> {
   static override summary = 'Add a replica of a quorum queue on a node'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../../cli/base/action.js'
-import {ifExistsFlag, vhost} from '../../cli/parser/flags.js'
-import * as replicas from '../../client/api/queues/replicas.js'
+import {ActionCommand} from '../../cli/base/action.ts'
+import {ifExistsFlag, vhost} from '../../cli/parser/flags.ts'
+import * as replicas from '../../client/api/queues/replicas.ts'
 
 export default class DeleteMember extends ActionCommand<typeof DeleteMember> {
   static override summary = 'Remove the replica of a quorum queue from a node'

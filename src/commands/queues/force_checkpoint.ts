@@ -1,5 +1,5 @@
-import {runsCodeReason, ViaCommand} from '../../cli/base/via.js'
-import {errorsOnlyFlag, patternFlags} from '../../cli/flags/replicas.js'
+import {runsCodeReason, ViaCommand} from '../../cli/base/via.ts'
+import {errorsOnlyFlag, patternFlags} from '../../cli/flags/replicas.ts'
 
 export default class ForceCheckpoint extends ViaCommand<typeof ForceCheckpoint> {
   static override summary = 'Write a checkpoint for every matching quorum queue'

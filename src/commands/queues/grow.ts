@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
-import {ListCommand} from '../../cli/base/list.js'
-import {assertMembership, assertStrategy, growFlags, strategyArg, toGrowOptions} from '../../cli/flags/replicas.js'
-import {filterFailedChanges, replicaChangeColumns} from '../../cli/views/replica_changes.js'
-import * as replicas from '../../client/api/queues/replicas.js'
+import {ListCommand} from '../../cli/base/list.ts'
+import {assertMembership, assertStrategy, growFlags, strategyArg, toGrowOptions} from '../../cli/flags/replicas.ts'
+import {filterFailedChanges, replicaChangeColumns} from '../../cli/views/replica_changes.ts'
+import * as replicas from '../../client/api/queues/replicas.ts'
 
 export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChange> {
   static override summary = 'Add a replica on a node to every matching quorum queue'

@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
-import {ListCommand} from '../../cli/base/list.js'
-import {assertMembership, assertStrategy, growFlags, strategyArg, toGrowOptions} from '../../cli/flags/replicas.js'
-import {filterFailedChanges, replicaChangeColumns} from '../../cli/views/replica_changes.js'
-import * as replicas from '../../client/api/queues/replicas.js'
-import {UsageError} from '../../lib/errors.js'
+import {ListCommand} from '../../cli/base/list.ts'
+import {assertMembership, assertStrategy, growFlags, strategyArg, toGrowOptions} from '../../cli/flags/replicas.ts'
+import {filterFailedChanges, replicaChangeColumns} from '../../cli/views/replica_changes.ts'
+import * as replicas from '../../client/api/queues/replicas.ts'
+import {UsageError} from '../../lib/errors.ts'
 
 export default class GrowToCount extends ListCommand<typeof GrowToCount, replicas.ReplicaChange> {
   static override summary = 'Add replicas to every matching quorum queue until it has a given number'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../../cli/base/via.js'
-import {timeout, vhost} from '../../cli/parser/flags.js'
-import {UsageError} from '../../lib/errors.js'
+import {ViaCommand} from '../../cli/base/via.ts'
+import {timeout, vhost} from '../../cli/parser/flags.ts'
+import {UsageError} from '../../lib/errors.ts'
 
 export default class Peek extends ViaCommand<typeof Peek> {
   static override summary = 'Show the message at a position in a quorum queue without removing it'

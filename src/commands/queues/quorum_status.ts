@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
-import {StatusCommand} from '../../cli/base/status.js'
-import {vhost} from '../../cli/parser/flags.js'
-import * as overview from '../../client/api/overview.js'
-import * as status from '../../client/api/queues/quorum_status.js'
-import {supportsAllRaftTypes} from '../../client/api/queues/replicas.js'
-import {atom, type Term} from '../../lib/erlang/term.js'
+import {StatusCommand} from '../../cli/base/status.ts'
+import {vhost} from '../../cli/parser/flags.ts'
+import * as overview from '../../client/api/overview.ts'
+import * as status from '../../client/api/queues/quorum_status.ts'
+import {supportsAllRaftTypes} from '../../client/api/queues/replicas.ts'
+import {atom, type Term} from '../../lib/erlang/term.ts'
 
 export default class QuorumStatus extends StatusCommand<typeof QuorumStatus> {
   static override summary = 'Show the Raft state of the replicas of a quorum queue'

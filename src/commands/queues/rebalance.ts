@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
-import {ApiCommand} from '../../cli/base/api.js'
-import {patternFlags} from '../../cli/flags/replicas.js'
-import {rebalanceAndPrint} from '../../cli/views/leaders.js'
-import * as leaders from '../../client/api/queues/leaders.js'
-import {MissingFromApi, ToolError} from '../../lib/errors.js'
+import {ApiCommand} from '../../cli/base/api.ts'
+import {patternFlags} from '../../cli/flags/replicas.ts'
+import {rebalanceAndPrint} from '../../cli/views/leaders.ts'
+import * as leaders from '../../client/api/queues/leaders.ts'
+import {MissingFromApi, ToolError} from '../../lib/errors.ts'
 
 export default class Rebalance extends ApiCommand<typeof Rebalance> {
   static override summary = 'Distribute the leaders of replicated queues evenly across the nodes'

@@ -1,11 +1,11 @@
 import * as Args from '@oclif/core/args'
-import {ListCommand} from '../../cli/base/list.js'
-import {errorsOnlyFlag} from '../../cli/flags/replicas.js'
-import {filterFailedChanges, replicaChangeColumns} from '../../cli/views/replica_changes.js'
-import * as replicas from '../../client/api/queues/replicas.js'
-import {inspect} from '../../lib/erlang/inspect.js'
-import {atom} from '../../lib/erlang/term.js'
-import {ToolError} from '../../lib/errors.js'
+import {ListCommand} from '../../cli/base/list.ts'
+import {errorsOnlyFlag} from '../../cli/flags/replicas.ts'
+import {filterFailedChanges, replicaChangeColumns} from '../../cli/views/replica_changes.ts'
+import * as replicas from '../../client/api/queues/replicas.ts'
+import {inspect} from '../../lib/erlang/inspect.ts'
+import {atom} from '../../lib/erlang/term.ts'
+import {ToolError} from '../../lib/errors.ts'
 
 export default class Shrink extends ListCommand<typeof Shrink, replicas.ReplicaChange> {
   static override summary = 'Remove the replicas of all quorum queues from a node'

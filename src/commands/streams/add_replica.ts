@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {replicasReason, ViaCommand} from '../../cli/base/via.js'
-import {timeout, vhost} from '../../cli/parser/flags.js'
+import {replicasReason, ViaCommand} from '../../cli/base/via.ts'
+import {timeout, vhost} from '../../cli/parser/flags.ts'
 
 export default class AddReplica extends ViaCommand<typeof AddReplica> {
   static override summary = 'Add a replica of a stream on a node'

@@ -1,14 +1,14 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ActionCommand} from '../../cli/base/action.js'
-import {vhost} from '../../cli/parser/flags.js'
+import {ActionCommand} from '../../cli/base/action.ts'
+import {vhost} from '../../cli/parser/flags.ts'
 import {
   assertValidPartitionOptions,
   assertValidStreamOptions,
   getBindingKeys,
-} from '../../client/api/streams/arguments.js'
-import * as superStreams from '../../client/api/streams/super_streams.js'
-import {nodeSupports} from '../../client/api/versions.js'
+} from '../../client/api/streams/arguments.ts'
+import * as superStreams from '../../client/api/streams/super_streams.ts'
+import {nodeSupports} from '../../client/api/versions.ts'
 
 const stringFlag = (helpValue: string, summary: string) => Flags.string({helpValue, summary})
 const integerFlag = (helpValue: string, summary: string) => Flags.integer({helpValue, summary})

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {replicasReason, ViaCommand} from '../../cli/base/via.js'
-import {vhost} from '../../cli/parser/flags.js'
+import {replicasReason, ViaCommand} from '../../cli/base/via.ts'
+import {vhost} from '../../cli/parser/flags.ts'
 
 export default class DeleteReplica extends ViaCommand<typeof DeleteReplica> {
   static override summary = 'Remove the replica of a stream from a node'

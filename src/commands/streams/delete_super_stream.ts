@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
-import {ActionCommand} from '../../cli/base/action.js'
-import {ifExistsFlag, vhost} from '../../cli/parser/flags.js'
-import * as superStreams from '../../client/api/streams/super_streams.js'
-import {nodeSupports} from '../../client/api/versions.js'
-import {NoSuchObject} from '../../lib/errors.js'
+import {ActionCommand} from '../../cli/base/action.ts'
+import {ifExistsFlag, vhost} from '../../cli/parser/flags.ts'
+import * as superStreams from '../../client/api/streams/super_streams.ts'
+import {nodeSupports} from '../../client/api/versions.ts'
+import {NoSuchObject} from '../../lib/errors.ts'
 
 export default class DeleteSuperStream extends ActionCommand<typeof DeleteSuperStream> {
   static override summary = 'Delete a super stream: its exchange and the stream of each partition'

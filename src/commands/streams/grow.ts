@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {replicasReason, ViaCommand} from '../../cli/base/via.js'
-import {assertStrategy, errorsOnlyFlag, patternFlags, strategyArg} from '../../cli/flags/replicas.js'
+import {replicasReason, ViaCommand} from '../../cli/base/via.ts'
+import {assertStrategy, errorsOnlyFlag, patternFlags, strategyArg} from '../../cli/flags/replicas.ts'
 
 export default class Grow extends ViaCommand<typeof Grow> {
   static override summary = 'Add a replica on a node to every matching stream'

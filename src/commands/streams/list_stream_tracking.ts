@@ -1,11 +1,11 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ApiCommand} from '../../cli/base/api.js'
-import {vhost} from '../../cli/parser/flags.js'
-import * as streams from '../../client/api/streams/index.js'
-import {sortEntries} from '../../lib/byte_order.js'
-import {atom, type Row} from '../../lib/erlang/term.js'
-import {UsageError} from '../../lib/errors.js'
+import {ApiCommand} from '../../cli/base/api.ts'
+import {vhost} from '../../cli/parser/flags.ts'
+import * as streams from '../../client/api/streams/index.ts'
+import {sortEntries} from '../../lib/byte_order.ts'
+import {atom, type Row} from '../../lib/erlang/term.ts'
+import {UsageError} from '../../lib/errors.ts'
 
 const types = ['all', 'offset', 'writer'] as const
 

@@ -1,6 +1,6 @@
-import {runsCodeReason, ViaCommand} from '../../cli/base/via.js'
-import {assertStreamReference, streamReferenceFlags} from '../../cli/flags/node_flags.js'
-import {vhost} from '../../cli/parser/flags.js'
+import {runsCodeReason, ViaCommand} from '../../cli/base/via.ts'
+import {assertStreamReference, streamReferenceFlags} from '../../cli/flags/node_flags.ts'
+import {vhost} from '../../cli/parser/flags.ts'
 
 export default class ResetOffset extends ViaCommand<typeof ResetOffset> {
   static override summary = 'Reset the stored offset of a stream consumer to zero'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {replicasReason, ViaCommand} from '../../cli/base/via.js'
-import {vhost} from '../../cli/parser/flags.js'
+import {replicasReason, ViaCommand} from '../../cli/base/via.ts'
+import {vhost} from '../../cli/parser/flags.ts'
 
 export default class RestartStream extends ViaCommand<typeof RestartStream> {
   static override summary = 'Elect a new leader for a stream'

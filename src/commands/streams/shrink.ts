@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {replicasReason, ViaCommand} from '../../cli/base/via.js'
-import {errorsOnlyFlag} from '../../cli/flags/replicas.js'
+import {replicasReason, ViaCommand} from '../../cli/base/via.ts'
+import {errorsOnlyFlag} from '../../cli/flags/replicas.ts'
 
 export default class Shrink extends ViaCommand<typeof Shrink> {
   static override summary = 'Remove the replicas of all streams from a node'

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../../cli/base/via.js'
-import {timeout, vhost} from '../../cli/parser/flags.js'
+import {ViaCommand} from '../../cli/base/via.ts'
+import {timeout, vhost} from '../../cli/parser/flags.ts'
 
 export default class TransferLeadership extends ViaCommand<typeof TransferLeadership> {
   static override summary = 'Move the leader of a stream to a node'

@@ -1,7 +1,7 @@
-import {WaitCommand} from '../../cli/base/wait.js'
-import * as health from '../../client/api/health.js'
-import * as nodes from '../../client/api/nodes/index.js'
-import {nodeSupports} from '../../client/api/versions.js'
+import {WaitCommand} from '../../cli/base/wait.ts'
+import * as health from '../../client/api/health.ts'
+import * as nodes from '../../client/api/nodes/index.ts'
+import {nodeSupports} from '../../client/api/versions.ts'
 
 export default class AwaitOnlineQuorumPlusOne extends WaitCommand<typeof AwaitOnlineQuorumPlusOne> {
   static override summary = 'Wait until no quorum queue or stream would lose its majority without the node'

@@ -1,7 +1,7 @@
-import {WaitCommand} from '../../cli/base/wait.js'
-import * as health from '../../client/api/health.js'
-import * as nodes from '../../client/api/nodes/index.js'
-import * as mirrors from '../../client/api/queues/mirrors.js'
+import {WaitCommand} from '../../cli/base/wait.ts'
+import * as health from '../../client/api/health.ts'
+import * as nodes from '../../client/api/nodes/index.ts'
+import * as mirrors from '../../client/api/queues/mirrors.ts'
 
 export default class AwaitOnlineSynchronizedMirror extends WaitCommand<typeof AwaitOnlineSynchronizedMirror> {
   static override summary =

@@ -1,4 +1,4 @@
-import {maintenanceReason, ViaCommand} from '../../cli/base/via.js'
+import {maintenanceReason, ViaCommand} from '../../cli/base/via.ts'
 
 export default class Drain extends ViaCommand<typeof Drain> {
   static override summary = 'Put a node into maintenance mode: close its connections and transfer queue leadership'

@@ -1,5 +1,5 @@
-import {ApiCommand} from '../../cli/base/api.js'
-import {rebalanceAndPrint} from '../../cli/views/leaders.js'
+import {ApiCommand} from '../../cli/base/api.ts'
+import {rebalanceAndPrint} from '../../cli/views/leaders.ts'
 
 export default class PostUpgrade extends ApiCommand<typeof PostUpgrade> {
   static override summary = 'Run the tasks that follow an upgrade: distribute queue leaders across the nodes'

@@ -1,4 +1,4 @@
-import {maintenanceReason, ViaCommand} from '../../cli/base/via.js'
+import {maintenanceReason, ViaCommand} from '../../cli/base/via.ts'
 
 export default class Revive extends ViaCommand<typeof Revive> {
   static override summary = 'Take a node out of maintenance mode'

@@ -2,8 +2,8 @@ import {isDeepStrictEqual} from 'node:util'
 
 import {parse, TomlError} from 'smol-toml'
 
-import {ConfigError} from '../../lib/errors.js'
-import {type Span, scanStatements, type TomlStatement} from './statements.js'
+import {ConfigError} from '../../lib/errors.ts'
+import {type Span, scanStatements, type TomlStatement} from './statements.ts'
 
 export type ProfileValue = string | number | boolean | readonly string[]
 

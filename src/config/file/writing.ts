@@ -1,12 +1,12 @@
 import {rmSync} from 'node:fs'
 import {lstat, mkdir, readdir, readlink, realpath, rm, stat} from 'node:fs/promises'
 import {basename, dirname, join, resolve} from 'node:path'
-import {ConfigError, ToolError} from '../../lib/errors.js'
-import {assertTrusted} from '../../lib/file_owners.js'
-import {poll} from '../../lib/poll.js'
-import {syncDirectory, writeAtomically} from '../../output/files.js'
-import {readTextFile} from '../../output/input.js'
-import type {Shutdown} from '../../output/signals.js'
+import {ConfigError, ToolError} from '../../lib/errors.ts'
+import {assertTrusted} from '../../lib/file_owners.ts'
+import {poll} from '../../lib/poll.ts'
+import {syncDirectory, writeAtomically} from '../../output/files.ts'
+import {readTextFile} from '../../output/input.ts'
+import type {Shutdown} from '../../output/signals.ts'
 
 type Edit = (text: string) => string | Promise<string>
 

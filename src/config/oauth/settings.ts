@@ -1,6 +1,6 @@
-import {isLoopback} from '../../client/http/options.js'
-import {stripUserinfo} from '../../lib/redact.js'
-import {findSetting, type SettingsLayer, type SourcedValue} from '../layers.js'
+import {isLoopback} from '../../client/http/options.ts'
+import {stripUserinfo} from '../../lib/redact.ts'
+import {findSetting, type SettingsLayer, type SourcedValue} from '../layers.ts'
 
 /** The OAuth 2 client with which rmqctl gets its tokens. */
 export interface OAuthSettings {

@@ -1,14 +1,14 @@
-import {validateToken} from '../../client/http/auth.js'
-import {Login, toMarginMs} from '../../client/http/login.js'
-import {isLoopback} from '../../client/http/options.js'
-import {LoginRefused} from '../../lib/errors.js'
-import {shellJoin} from '../../lib/shell_quote.js'
-import type {Context} from '../../output/context.js'
-import {findSetting, type SettingsLayer} from '../layers.js'
-import {findUrls} from '../target.js'
-import type {Issuer, TokenResponse} from './issuer.js'
-import {findOAuthSettings, type OAuthSettings} from './settings.js'
-import {type StoredLogin, TokenFile} from './token_file.js'
+import {validateToken} from '../../client/http/auth.ts'
+import {Login, toMarginMs} from '../../client/http/login.ts'
+import {isLoopback} from '../../client/http/options.ts'
+import {LoginRefused} from '../../lib/errors.ts'
+import {shellJoin} from '../../lib/shell_quote.ts'
+import type {Context} from '../../output/context.ts'
+import {findSetting, type SettingsLayer} from '../layers.ts'
+import {findUrls} from '../target.ts'
+import type {Issuer, TokenResponse} from './issuer.ts'
+import {findOAuthSettings, type OAuthSettings} from './settings.ts'
+import {type StoredLogin, TokenFile} from './token_file.ts'
 
 /**
  * Gets, stores and renews the OAuth 2 tokens for one cluster. Its methods throw LoginRefused (77) if the issuer refuses,
@@ -43,7 +43,7 @@ export class SingleSignOn {
       address.push(findSetting(layers, 'ssh')?.value, findSetting(layers, 'proxy')?.value.replace(/^.*@/, ''))
     const kubernetes = findSetting(layers, 'kubernetes')
     if (kubernetes) {
-      const {KubernetesCluster} = await import('../tunnels/kubernetes.js')
+      const {KubernetesCluster} = await import('../tunnels/kubernetes.ts')
       address.push(kubernetes.value, (await KubernetesCluster.resolve(context, layers)).contextName)
     }
     return new SingleSignOn(context, layers, address)
@@ -126,7 +126,7 @@ export class SingleSignOn {
   }
 
   async #getIssuer(): Promise<Issuer> {
-    this.#issuer ??= new (await import('./issuer.js')).Issuer(
+    this.#issuer ??= new (await import('./issuer.ts')).Issuer(
       this.#context,
       this.#layers,
       this.settings as OAuthSettings,

@@ -2,12 +2,12 @@ import {createHash} from 'node:crypto'
 import {existsSync} from 'node:fs'
 import {readdir, rm} from 'node:fs/promises'
 import {join} from 'node:path'
-import {ConfigError, ignoreError} from '../../lib/errors.js'
-import {assertTrusted} from '../../lib/file_owners.js'
-import {locateXdgDirectory} from '../../lib/home_directory.js'
-import type {Context} from '../../output/context.js'
-import {readTextFile} from '../../output/input.js'
-import {rewriteFile} from '../file/writing.js'
+import {ConfigError, ignoreError} from '../../lib/errors.ts'
+import {assertTrusted} from '../../lib/file_owners.ts'
+import {locateXdgDirectory} from '../../lib/home_directory.ts'
+import type {Context} from '../../output/context.ts'
+import {readTextFile} from '../../output/input.ts'
+import {rewriteFile} from '../file/writing.ts'
 
 /** The OAuth 2 tokens that `rmqctl login` stores on disk. */
 export interface StoredLogin {

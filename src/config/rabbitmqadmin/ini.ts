@@ -4,10 +4,12 @@ export type IniDocument = ReadonlyMap<string, ReadonlyMap<string, string>>
 /** Thrown for INI input that Python's ConfigParser would reject. */
 export class IniError extends Error {
   override name = 'IniError'
+  readonly line: number
 
   /** @param line the 1-based line number, or 0 for an error that is detected only when a section is read */
-  constructor(readonly line: number) {
+  constructor(line: number) {
     super(`line ${line}`)
+    this.line = line
   }
 }
 

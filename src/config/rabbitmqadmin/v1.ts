@@ -1,6 +1,6 @@
 import {resolve} from 'node:path'
-import {ConfigError} from '../../lib/errors.js'
-import type {ConnectionFlags} from '../layers.js'
+import {ConfigError} from '../../lib/errors.ts'
+import type {ConnectionFlags} from '../layers.ts'
 
 interface ConvertedProfile {
   flags: ConnectionFlags

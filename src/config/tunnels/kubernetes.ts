@@ -4,22 +4,22 @@
  */
 
 import {createHash} from 'node:crypto'
-import type {Credentials} from '../../client/http/auth.js'
-import type {Tunnel} from '../../client/http/options.js'
-import {ConfigError, ToolError, UsageError} from '../../lib/errors.js'
-import {assertTrusted} from '../../lib/file_owners.js'
-import {stripUserinfo} from '../../lib/redact.js'
-import {shellJoin} from '../../lib/shell_quote.js'
-import {formatList} from '../../lib/text.js'
-import {findBrokerContainer, type Pod, readNodeName, toPodName} from '../../model/pods.js'
-import type {Context} from '../../output/context.js'
-import type {Io} from '../../output/io.js'
-import {findSetting, type SettingsLayer, type SourcedValue} from '../layers.js'
-import {findExplicitConfig, locateConfig} from '../profiles.js'
-import {findKubernetesTarget, type KubernetesTarget} from '../target.js'
-import {getPort} from '../urls.js'
-import {PortForward} from './port_forward.js'
-import {ProgramRun, type TunnelProgram} from './program.js'
+import type {Credentials} from '../../client/http/auth.ts'
+import type {Tunnel} from '../../client/http/options.ts'
+import {ConfigError, ToolError, UsageError} from '../../lib/errors.ts'
+import {assertTrusted} from '../../lib/file_owners.ts'
+import {stripUserinfo} from '../../lib/redact.ts'
+import {shellJoin} from '../../lib/shell_quote.ts'
+import {formatList} from '../../lib/text.ts'
+import {findBrokerContainer, type Pod, readNodeName, toPodName} from '../../model/pods.ts'
+import type {Context} from '../../output/context.ts'
+import type {Io} from '../../output/io.ts'
+import {findSetting, type SettingsLayer, type SourcedValue} from '../layers.ts'
+import {findExplicitConfig, locateConfig} from '../profiles.ts'
+import {findKubernetesTarget, type KubernetesTarget} from '../target.ts'
+import {getPort} from '../urls.ts'
+import {PortForward} from './port_forward.ts'
+import {ProgramRun, type TunnelProgram} from './program.ts'
 
 const describeKubectl = (source: string, timeout: number | undefined): TunnelProgram => ({
   name: 'kubectl',
@@ -98,13 +98,15 @@ export class KubernetesCluster {
   readonly #program: TunnelProgram
   /** The `kube_cluster` settings, which name the cluster that `contextName` must point to. */
   readonly #pins: readonly SourcedValue<string>[]
+  readonly contextName: string | undefined
 
   private constructor(
     context: Context,
     target: KubernetesTarget,
     layers: readonly SettingsLayer[],
-    readonly contextName: string | undefined,
+    contextName: string | undefined,
   ) {
+    this.contextName = contextName
     this.#context = context
     this.#target = target
     this.#program = describeKubectl(target.source, findSetting(layers, 'timeout')?.value)

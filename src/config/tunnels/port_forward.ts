@@ -1,9 +1,9 @@
 import {once} from 'node:events'
 import {connect, type Socket} from 'node:net'
-import type {Tunnel} from '../../client/http/options.js'
-import {LoginRefused, ToolError} from '../../lib/errors.js'
-import type {Context} from '../../output/context.js'
-import type {ProgramRun} from './program.js'
+import type {Tunnel} from '../../client/http/options.ts'
+import {LoginRefused, ToolError} from '../../lib/errors.ts'
+import type {Context} from '../../output/context.ts'
+import type {ProgramRun} from './program.ts'
 
 /** A program that is forwarding ports of the loopback interface. */
 export interface Forwarding {
@@ -18,14 +18,13 @@ export class PortForward implements Tunnel {
   #opening: Promise<Forwarding> | undefined
   #forwarding: Forwarding | undefined
   #isClosed = false
+  readonly label: string
+  readonly protects: Tunnel['protects']
 
   /** @param start starts ssh or kubectl, and throws ToolError if the ports cannot be forwarded */
-  constructor(
-    {shutdown}: Context,
-    readonly label: string,
-    readonly protects: Tunnel['protects'],
-    start: () => Promise<Forwarding>,
-  ) {
+  constructor({shutdown}: Context, label: string, protects: Tunnel['protects'], start: () => Promise<Forwarding>) {
+    this.label = label
+    this.protects = protects
     this.#start = start
     shutdown.addCleanup(() => {
       this.#isClosed = true

@@ -1,11 +1,11 @@
 /** Runs ssh and kubectl so that they never outlive rmqctl, and turns their failures into errors. */
 
 import type {ChildProcess} from 'node:child_process'
-import {clock} from '../../lib/clock.js'
-import {ConfigError, LoginRefused, TimedOut, ToolError} from '../../lib/errors.js'
-import {pluralize, toClause} from '../../lib/text.js'
-import type {Context} from '../../output/context.js'
-import {checkExecutable, spawnProgram, withoutOwnVariables} from '../executables.js'
+import {clock} from '../../lib/clock.ts'
+import {ConfigError, LoginRefused, TimedOut, ToolError} from '../../lib/errors.ts'
+import {pluralize, toClause} from '../../lib/text.ts'
+import type {Context} from '../../output/context.ts'
+import {checkExecutable, spawnProgram, withoutOwnVariables} from '../executables.ts'
 
 export interface TunnelProgram {
   name: string

@@ -1,7 +1,7 @@
 import {SocksClient} from 'socks'
-import {type ForwardProxy, isLoopback, type Tunnel} from '../../client/http/options.js'
-import {ConfigError, TimedOut, ToolError} from '../../lib/errors.js'
-import {getHost, getPort} from '../urls.js'
+import {type ForwardProxy, isLoopback, type Tunnel} from '../../client/http/options.ts'
+import {ConfigError, TimedOut, ToolError} from '../../lib/errors.ts'
+import {getHost, getPort} from '../urls.ts'
 
 /** Creates the tunnel through a SOCKS5 proxy (RFC 1928), such as `ssh -D`. The proxy resolves the host of the broker. */
 export function createSocksTunnel({url: proxyUrl, source, userinfo}: ForwardProxy): Tunnel {

@@ -1,6 +1,6 @@
 import {isIPv4, isIPv6} from 'node:net'
 
-import {type Term, Tuple} from './term.js'
+import {type Term, Tuple} from './term.ts'
 
 /** Formats the elements of an IP address tuple, such as `{127,0,0,1}`. Returns `undefined` for any other tuple. */
 export function formatAddressTuple(elements: readonly Term[]): string | undefined {

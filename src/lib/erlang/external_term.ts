@@ -1,4 +1,4 @@
-import {Atom, atomName, Bytes, binaryTerm, Float, isInteger, isList, type Term, TermMap, Tuple} from './term.js'
+import {Atom, atomName, Bytes, binaryTerm, Float, isInteger, isList, type Term, TermMap, Tuple} from './term.ts'
 
 /** The first byte of any data in Erlang's external term format. */
 const formatVersion = 131
@@ -96,8 +96,11 @@ const encodeTuple = (elements: readonly Term[]): Buffer[] => [
 
 class TermReader {
   #offset = 0
+  readonly bytes: Buffer
 
-  constructor(readonly bytes: Buffer) {}
+  constructor(bytes: Buffer) {
+    this.bytes = bytes
+  }
 
   readTerm(): Term {
     const tag = this.#readUnsigned(1)

@@ -1,6 +1,6 @@
-import {escapeString, formatAtomName, isAsciiPrintable, isElixirPrintable} from './inspect_text.js'
-import {atomName, Bytes, Float, getPairs, isFloat, isInteger, isList, type Term, TermMap, Tuple} from './term.js'
-import {formatFloat} from './text.js'
+import {escapeString, formatAtomName, isAsciiPrintable, isElixirPrintable} from './inspect_text.ts'
+import {atomName, Bytes, Float, getPairs, isFloat, isInteger, isList, type Term, TermMap, Tuple} from './term.ts'
+import {formatFloat} from './text.ts'
 
 /** The most characters of a string that Elixir's `inspect` checks for printability and prints. */
 const printableLimit = 4096

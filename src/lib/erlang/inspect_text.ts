@@ -1,4 +1,4 @@
-import {escapes as erlangEscapes} from './text.js'
+import {escapes as erlangEscapes} from './text.ts'
 
 const escapes: Readonly<Record<string, string>> = {...erlangEscapes, '\0': '\\0', '\u0007': '\\a', '\ufeff': '\\uFEFF'}
 

@@ -1,6 +1,6 @@
-import {parseNumber} from '../json.js'
-import {Atom, binaryTerm, Float, isInteger, isList, type Term, TermMap, Tuple} from './term.js'
-import {escapes, isPrintable} from './text.js'
+import {parseNumber} from '../json.ts'
+import {Atom, binaryTerm, Float, isInteger, isList, type Term, TermMap, Tuple} from './term.ts'
+import {escapes, isPrintable} from './text.ts'
 
 /** Matches one string literal. `tokenPattern` joins adjacent literals, such as `"a" "b"`, into one token. */
 const quotedString = String.raw`"(?:[^"\\]|\\[^])*"`

@@ -1,8 +1,8 @@
 import {isUtf8} from 'node:buffer'
 
-import {type LayoutNode, renderFlat, renderWrapped} from './layout.js'
-import {atomName, Bytes, Float, isInteger, isList, isNumber, type Term, TermMap, Tuple} from './term.js'
-import {formatAtom, formatFloat, isPrintable, isPrintableWide, quoteLiteral, type TermEncoding} from './text.js'
+import {type LayoutNode, renderFlat, renderWrapped} from './layout.ts'
+import {atomName, Bytes, Float, isInteger, isList, isNumber, type Term, TermMap, Tuple} from './term.ts'
+import {formatAtom, formatFloat, isPrintable, isPrintableWide, quoteLiteral, type TermEncoding} from './text.ts'
 
 /** Formats a term like `~p`, in lines of 80 columns. A binary is text only if all bytes are printable Latin-1. */
 export const prettyPrint = (term: Term): string => renderWrapped(toNode(term, 'latin1'))

@@ -1,7 +1,7 @@
 import {isUtf8} from 'node:buffer'
-import {sortEntries} from '../byte_order.js'
-import {Float} from '../float.js'
-import type {Json, JsonObject} from '../json.js'
+import {sortEntries} from '../byte_order.ts'
+import {Float} from '../float.ts'
+import type {Json, JsonObject} from '../json.ts'
 
 /**
  * An Erlang term. Columns convert the API's JSON to terms, and every formatter prints a term as rabbitmqctl does.
@@ -15,23 +15,39 @@ export {Float}
 
 /** A binary that is not valid UTF-8. */
 export class Bytes {
-  constructor(readonly bytes: Buffer) {}
+  readonly bytes: Buffer
+
+  constructor(bytes: Buffer) {
+    this.bytes = bytes
+  }
 }
 
 /** Creates a binary: a string if the bytes are valid UTF-8, otherwise Bytes. */
 export const binaryTerm = (bytes: Buffer): string | Bytes => (isUtf8(bytes) ? bytes.toString() : new Bytes(bytes))
 
 export class Atom {
-  constructor(readonly name: string) {}
+  readonly name: string
+
+  constructor(name: string) {
+    this.name = name
+  }
 }
 
 export class Tuple {
-  constructor(readonly elements: readonly Term[]) {}
+  readonly elements: readonly Term[]
+
+  constructor(elements: readonly Term[]) {
+    this.elements = elements
+  }
 }
 
 /** An Erlang map that preserves the order of its entries. String keys are binaries. */
 export class TermMap {
-  constructor(readonly entries: ReadonlyArray<readonly [Term, Term]>) {}
+  readonly entries: ReadonlyArray<readonly [Term, Term]>
+
+  constructor(entries: ReadonlyArray<readonly [Term, Term]>) {
+    this.entries = entries
+  }
 }
 
 export const atomMap = (entries: ReadonlyArray<readonly [string, Term]>) =>

@@ -1,10 +1,10 @@
-import type {Json} from '../../lib/json.js'
-import {formatList} from '../../lib/text.js'
-import {type ClientApplication, formatApplication} from '../application.js'
-import {supports} from '../capabilities.js'
-import type {Count} from '../queue_counts.js'
-import type {BehaviourChange} from './change.js'
-import type {QueueDefinition, QueueState} from './settings.js'
+import type {Json} from '../../lib/json.ts'
+import {formatList} from '../../lib/text.ts'
+import {type ClientApplication, formatApplication} from '../application.ts'
+import {supports} from '../capabilities.ts'
+import type {Count} from '../queue_counts.ts'
+import type {BehaviourChange} from './change.ts'
+import type {QueueDefinition, QueueState} from './settings.ts'
 
 /** The messages and clients of a queue, from which rmqctl predicts what replacing or migrating the queue would break. */
 export interface QueueActivity {

@@ -1,18 +1,18 @@
-import {groupValues} from '../../lib/collections.js'
-import {type Json, toCanonicalJson} from '../../lib/json.js'
-import {formatDuration} from '../../lib/numbers.js'
-import {supports} from '../capabilities.js'
-import {retentionLimits} from '../retention.js'
-import {riskCauses} from '../risks/risk.js'
-import type {BehaviourChange} from './change.js'
+import {groupValues} from '../../lib/collections.ts'
+import {type Json, toCanonicalJson} from '../../lib/json.ts'
+import {formatDuration} from '../../lib/numbers.ts'
+import {supports} from '../capabilities.ts'
+import {retentionLimits} from '../retention.ts'
+import {riskCauses} from '../risks/risk.ts'
+import type {BehaviourChange} from './change.ts'
 import {
   compareConsumers,
   compareDeclarations,
   compareStoppedConsumers,
   type DeclarationRules,
   type QueueActivity,
-} from './clients.js'
-import {type EffectiveSettings, listChangedSettings, listPossibleSettings, type QueueState} from './settings.js'
+} from './clients.ts'
+import {type EffectiveSettings, listChangedSettings, listPossibleSettings, type QueueState} from './settings.ts'
 
 /**
  * Compares the behaviour of a queue before and after it is replaced or migrated. `findChangeRisks` decides whether a

@@ -1,8 +1,8 @@
-import {formatList} from '../../lib/text.js'
-import type {VhostState} from '../vhost_state.js'
-import type {BehaviourChange} from './change.js'
-import {type DeclarationRules, describeRejection, followsDefaultType} from './clients.js'
-import type {QueueDefinition} from './settings.js'
+import {formatList} from '../../lib/text.ts'
+import type {VhostState} from '../vhost_state.ts'
+import type {BehaviourChange} from './change.ts'
+import {type DeclarationRules, describeRejection, followsDefaultType} from './clients.ts'
+import type {QueueDefinition} from './settings.ts'
 
 const changesDefaultType = ({before = 'classic', after = 'classic'}: DeclarationRules['defaultType']) =>
   before !== after

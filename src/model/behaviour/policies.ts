@@ -1,8 +1,8 @@
-import {groupValues} from '../../lib/collections.js'
-import {isSameJson, type Json, type JsonObject, toCanonicalJson} from '../../lib/json.js'
-import {formatList} from '../../lib/text.js'
-import {joinPatterns, toExactPattern} from '../byte_pattern.js'
-import {supports} from '../capabilities.js'
+import {groupValues} from '../../lib/collections.ts'
+import {isSameJson, type Json, type JsonObject, toCanonicalJson} from '../../lib/json.ts'
+import {formatList} from '../../lib/text.ts'
+import {joinPatterns, toExactPattern} from '../byte_pattern.ts'
+import {supports} from '../capabilities.ts'
 import {
   type EffectivePolicy,
   findUnsupportedSettings,
@@ -10,16 +10,16 @@ import {
   mergeDefinitions,
   type PolicyRules,
   resolveEffectivePolicy,
-} from '../effective_policy.js'
-import {isRejectedKey, type NamedPolicy} from '../policy.js'
-import {backlogLimits} from '../retention.js'
+} from '../effective_policy.ts'
+import {isRejectedKey, type NamedPolicy} from '../policy.ts'
+import {backlogLimits} from '../retention.ts'
 import {
   listChangedSettings,
   listPossiblePolicies,
   type QueueDefinition,
   type QueueState,
   resolveQueueSettings,
-} from './settings.js'
+} from './settings.ts'
 
 /** A queue's current state, and its definition after a conversion or migration. */
 export interface QueueTransition {

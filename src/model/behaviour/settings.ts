@@ -1,8 +1,8 @@
-import {isSameJson, type Json, type JsonObject, omitUndefined} from '../../lib/json.js'
-import {supports} from '../capabilities.js'
-import {combinePolicies, type EffectivePolicy, type PolicyRules, resolvePossiblePolicies} from '../effective_policy.js'
-import type {Queue} from '../queue.js'
-import {Retention, retentionLimits} from '../retention.js'
+import {isSameJson, type Json, type JsonObject, omitUndefined} from '../../lib/json.ts'
+import {supports} from '../capabilities.ts'
+import {combinePolicies, type EffectivePolicy, type PolicyRules, resolvePossiblePolicies} from '../effective_policy.ts'
+import type {Queue} from '../queue.ts'
+import {Retention, retentionLimits} from '../retention.ts'
 
 /** The definition of a queue, which need not exist yet. */
 export type QueueDefinition = Pick<Queue, 'name' | 'type' | 'durable' | 'auto_delete' | 'arguments'>

@@ -1,10 +1,10 @@
-import {formatDuration, formatSize} from '../../lib/numbers.js'
-import {pluralize} from '../../lib/text.js'
-import type {Certainty} from '../binding_match.js'
-import {type Count, isAvailable, sumOf} from '../queue_counts.js'
-import {type Retention, timeLimits} from '../retention.js'
-import {emptyVolume, sumVolumes, unknownVolume, type VhostState, type Volume} from '../vhost_state.js'
-import {type Hazard, type Risk, toQueueRisks} from './risk.js'
+import {formatDuration, formatSize} from '../../lib/numbers.ts'
+import {pluralize} from '../../lib/text.ts'
+import type {Certainty} from '../binding_match.ts'
+import {type Count, isAvailable, sumOf} from '../queue_counts.ts'
+import {type Retention, timeLimits} from '../retention.ts'
+import {emptyVolume, sumVolumes, unknownVolume, type VhostState, type Volume} from '../vhost_state.ts'
+import {type Hazard, type Risk, toQueueRisks} from './risk.ts'
 
 /** The properties of messages that decide when they expire in a queue, and where they go then. */
 export interface Expiry {

@@ -1,11 +1,11 @@
-import {groupBy} from '../../lib/collections.js'
-import {omitUndefined, toCanonicalJson} from '../../lib/json.js'
-import {listPossiblePolicies} from '../behaviour/settings.js'
-import {findDeadLetterRoute} from '../dead_letters.js'
-import {type EffectivePolicy, resolvePossiblePolicies} from '../effective_policy.js'
-import {hasStaleCounts, isAvailable} from '../queue_counts.js'
-import {lengthLimits, Retention, timeLimits} from '../retention.js'
-import type {VhostState, Volume} from '../vhost_state.js'
+import {groupBy} from '../../lib/collections.ts'
+import {omitUndefined, toCanonicalJson} from '../../lib/json.ts'
+import {listPossiblePolicies} from '../behaviour/settings.ts'
+import {findDeadLetterRoute} from '../dead_letters.ts'
+import {type EffectivePolicy, resolvePossiblePolicies} from '../effective_policy.ts'
+import {hasStaleCounts, isAvailable} from '../queue_counts.ts'
+import {lengthLimits, Retention, timeLimits} from '../retention.ts'
+import type {VhostState, Volume} from '../vhost_state.ts'
 import {
   findDeadLetterHazards,
   findOverflows,
@@ -13,9 +13,9 @@ import {
   hasRoom,
   withMetadata,
   withNextMessage,
-} from './arrivals.js'
-import {type Hazard, type Risk, toQueueRisks} from './risk.js'
-import {findDisplacement, findLostRoute} from './routes.js'
+} from './arrivals.ts'
+import {type Hazard, type Risk, toQueueRisks} from './risk.ts'
+import {findDisplacement, findLostRoute} from './routes.ts'
 
 /** A queue before and after a change. If several policies may apply, each pair of settings has its own. */
 interface Transition {

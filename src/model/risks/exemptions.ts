@@ -1,4 +1,4 @@
-import {describeRisk, type Risk} from './risk.js'
+import {describeRisk, type Risk} from './risk.ts'
 
 /**
  * The operations that differ in the risks they may take without `--allow-data-loss`:

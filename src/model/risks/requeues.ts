@@ -1,9 +1,9 @@
-import type {Messages} from '../binding_match.js'
-import type {Retention} from '../retention.js'
-import type {VhostState} from '../vhost_state.js'
-import {findDeadLetterHazards, listDisplaced, startPath} from './arrivals.js'
-import {isExempt} from './exemptions.js'
-import {type Risk, toQueueRisks} from './risk.js'
+import type {Messages} from '../binding_match.ts'
+import type {Retention} from '../retention.ts'
+import type {VhostState} from '../vhost_state.ts'
+import {findDeadLetterHazards, listDisplaced, startPath} from './arrivals.ts'
+import {isExempt} from './exemptions.ts'
+import {type Risk, toQueueRisks} from './risk.ts'
 
 /** Whether messages are dead-lettered or lost if requeueing them exceeds the delivery limit of their quorum queue. */
 export interface RequeueOutcome {

@@ -1,7 +1,7 @@
-import {groupValues} from '../../lib/collections.js'
-import {type Json, toCanonicalJson} from '../../lib/json.js'
-import {type Count, describeOutage, isAvailable} from '../queue_counts.js'
-import type {VhostState} from '../vhost_state.js'
+import {groupValues} from '../../lib/collections.ts'
+import {type Json, toCanonicalJson} from '../../lib/json.ts'
+import {type Count, describeOutage, isAvailable} from '../queue_counts.ts'
+import type {VhostState} from '../vhost_state.ts'
 
 /** The causes of message loss, each with the description that reports print for one affected object or several. */
 export const riskCauses = {

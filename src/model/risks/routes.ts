@@ -1,10 +1,10 @@
-import {isObject, type JsonObject, omitUndefined, toCanonicalJson} from '../../lib/json.js'
-import {maxOf} from '../../lib/numbers.js'
-import {type Messages, matchBinding} from '../binding_match.js'
-import {federates} from '../policy.js'
-import {unknownVolume, type VhostState} from '../vhost_state.js'
-import {displacesOthers, findArrivalRisks, findEarliestMs, hasRoom, listDisplaced} from './arrivals.js'
-import {type Hazard, type Risk, toRisk} from './risk.js'
+import {isObject, type JsonObject, omitUndefined, toCanonicalJson} from '../../lib/json.ts'
+import {maxOf} from '../../lib/numbers.ts'
+import {type Messages, matchBinding} from '../binding_match.ts'
+import {federates} from '../policy.ts'
+import {unknownVolume, type VhostState} from '../vhost_state.ts'
+import {displacesOthers, findArrivalRisks, findEarliestMs, hasRoom, listDisplaced} from './arrivals.ts'
+import {type Hazard, type Risk, toRisk} from './risk.ts'
 
 /** A dead-letter or alternate exchange, or a shovel's destination. `state` is its virtual host before or after a change. */
 interface Outlet {

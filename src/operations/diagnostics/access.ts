@@ -1,11 +1,11 @@
-import {noRights} from '../../client/api/permissions/grant.js'
-import * as permissions from '../../client/api/permissions/index.js'
-import {isLeftoverEntry, listLeftoverUsers} from '../../client/api/permissions/leftovers.js'
-import {listHiddenVhosts} from '../../client/api/session/access.js'
-import * as session from '../../client/api/session/index.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {listIfVisible, type Snapshot} from '../snapshot/snapshot.js'
-import {type DiagnosticRule, type Finding, runRules, vhostSubject} from './finding.js'
+import {noRights} from '../../client/api/permissions/grant.ts'
+import * as permissions from '../../client/api/permissions/index.ts'
+import {isLeftoverEntry, listLeftoverUsers} from '../../client/api/permissions/leftovers.ts'
+import {listHiddenVhosts} from '../../client/api/session/access.ts'
+import * as session from '../../client/api/session/index.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {listIfVisible, type Snapshot} from '../snapshot/snapshot.ts'
+import {type DiagnosticRule, type Finding, runRules, vhostSubject} from './finding.ts'
 
 interface HiddenContents {
   vhosts: readonly string[]

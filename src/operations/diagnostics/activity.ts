@@ -1,12 +1,12 @@
-import type {MetricDetails} from '../../client/api/statistics.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {countPolls} from '../../model/polling.js'
-import {isAvailable} from '../../model/queue_counts.js'
-import {keyOf} from '../../model/topology.js'
-import {addChannelHistories, addLongHistories, addQueueHistories, type QueueSnapshot} from '../snapshot/history.js'
-import type {Snapshot} from '../snapshot/snapshot.js'
-import {selectLeaderless} from '../state/leaderless_queues.js'
-import {ClusterView} from './cluster_view.js'
+import type {MetricDetails} from '../../client/api/statistics.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {countPolls} from '../../model/polling.ts'
+import {isAvailable} from '../../model/queue_counts.ts'
+import {keyOf} from '../../model/topology.ts'
+import {addChannelHistories, addLongHistories, addQueueHistories, type QueueSnapshot} from '../snapshot/history.ts'
+import type {Snapshot} from '../snapshot/snapshot.ts'
+import {selectLeaderless} from '../state/leaderless_queues.ts'
+import {ClusterView} from './cluster_view.ts'
 
 /**
  * Adds to a snapshot what the `doctor` rules need, but listings lack: recent statistics samples, and which quorum queues

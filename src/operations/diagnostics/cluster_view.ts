@@ -1,24 +1,24 @@
-import type {Connection} from '../../client/api/connections/index.js'
-import {groupBy} from '../../lib/collections.js'
-import type {ClientApplication} from '../../model/application.js'
-import {describeMissing, supports} from '../../model/capabilities.js'
-import type {DeadLetterRoute} from '../../model/dead_letters.js'
+import type {Connection} from '../../client/api/connections/index.ts'
+import {groupBy} from '../../lib/collections.ts'
+import type {ClientApplication} from '../../model/application.ts'
+import {describeMissing, supports} from '../../model/capabilities.ts'
+import type {DeadLetterRoute} from '../../model/dead_letters.ts'
 import {
   type EffectivePolicy,
   findUnknownPolicy,
   type PolicyRules,
   resolveEffectivePolicy,
-} from '../../model/effective_policy.js'
-import {countPolls, findPollingChannels} from '../../model/polling.js'
-import {isAvailable} from '../../model/queue_counts.js'
-import type {Retention} from '../../model/retention.js'
-import {keyOf} from '../../model/topology.js'
-import {VhostState} from '../../model/vhost_state.js'
-import type {ChannelSnapshot, QueueSnapshot} from '../snapshot/history.js'
-import type {Snapshot} from '../snapshot/snapshot.js'
-import {groupByApplication} from '../state/clients.js'
-import type {ResourceRef} from '../state/counts.js'
-import type {DiagnosticRule} from './finding.js'
+} from '../../model/effective_policy.ts'
+import {countPolls, findPollingChannels} from '../../model/polling.ts'
+import {isAvailable} from '../../model/queue_counts.ts'
+import type {Retention} from '../../model/retention.ts'
+import {keyOf} from '../../model/topology.ts'
+import {VhostState} from '../../model/vhost_state.ts'
+import type {ChannelSnapshot, QueueSnapshot} from '../snapshot/history.ts'
+import type {Snapshot} from '../snapshot/snapshot.ts'
+import {groupByApplication} from '../state/clients.ts'
+import type {ResourceRef} from '../state/counts.ts'
+import type {DiagnosticRule} from './finding.ts'
 
 /** A snapshot with the lookups that rules need: the consumers and limits of a queue, and the routing of an exchange. */
 export class ClusterView {
@@ -29,12 +29,13 @@ export class ClusterView {
   readonly #groups = new Map<object, Map<string, object[]>>()
   #pollingChannels: ChannelSnapshot[] | undefined
   readonly #consumers: Map<string, Snapshot['consumers'][number][]>
+  readonly snapshot: Snapshot
+  readonly queues: readonly QueueSnapshot[]
 
   /** @param queues the queues that rules check */
-  constructor(
-    readonly snapshot: Snapshot,
-    readonly queues: readonly QueueSnapshot[] = snapshot.queues,
-  ) {
+  constructor(snapshot: Snapshot, queues: readonly QueueSnapshot[] = snapshot.queues) {
+    this.snapshot = snapshot
+    this.queues = queues
     this.#connections = new Map(snapshot.connections.map((connection) => [connection.name, connection]))
     this.#queues = new Map(snapshot.queues.map((queue) => [keyOf(queue), queue]))
     this.#consumers = groupBy(snapshot.consumers, ({queue}) => keyOf(queue))

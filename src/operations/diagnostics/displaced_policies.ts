@@ -1,12 +1,12 @@
-import * as overview from '../../client/api/overview.js'
-import * as policies from '../../client/api/policies/index.js'
-import * as queues from '../../client/api/queues/index.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {groupBy} from '../../lib/collections.js'
-import {formatList} from '../../lib/text.js'
-import {resolvePossiblePolicies} from '../../model/effective_policy.js'
-import type {NamedPolicy} from '../../model/policy.js'
-import type {Queue} from '../../model/queue.js'
+import * as overview from '../../client/api/overview.ts'
+import * as policies from '../../client/api/policies/index.ts'
+import * as queues from '../../client/api/queues/index.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {groupBy} from '../../lib/collections.ts'
+import {formatList} from '../../lib/text.ts'
+import {resolvePossiblePolicies} from '../../model/effective_policy.ts'
+import type {NamedPolicy} from '../../model/policy.ts'
+import type {Queue} from '../../model/queue.ts'
 
 const setsDeadLetterExchange = (policy: NamedPolicy | undefined) =>
   policy?.definition['dead-letter-exchange'] !== undefined

@@ -1,13 +1,13 @@
-import {fetchRouting} from '../../client/api/bindings/topology.js'
-import * as exchanges from '../../client/api/exchanges/index.js'
-import * as queues from '../../client/api/queues/index.js'
-import {listUnavailable} from '../../client/api/queues/unavailable.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {compareBytes} from '../../lib/byte_order.js'
-import type {Certainty, Messages} from '../../model/binding_match.js'
-import {describeState} from '../../model/queue_counts.js'
-import type {Route} from '../../model/routing.js'
-import type {Exchange} from '../../model/topology.js'
+import {fetchRouting} from '../../client/api/bindings/topology.ts'
+import * as exchanges from '../../client/api/exchanges/index.ts'
+import * as queues from '../../client/api/queues/index.ts'
+import {listUnavailable} from '../../client/api/queues/unavailable.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {compareBytes} from '../../lib/byte_order.ts'
+import type {Certainty, Messages} from '../../model/binding_match.ts'
+import {describeState} from '../../model/queue_counts.ts'
+import type {Route} from '../../model/routing.ts'
+import type {Exchange} from '../../model/topology.ts'
 
 /** The result of `describe_exchange`: where an exchange routes messages with a given routing key and headers. */
 export interface ExchangeDescription {

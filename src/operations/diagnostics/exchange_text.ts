@@ -1,9 +1,9 @@
-import {type JsonObject, omitUndefined, toCanonicalJson} from '../../lib/json.js'
-import {formatQuantity} from '../../lib/numbers.js'
-import {formatList} from '../../lib/text.js'
-import {isModelledType, type Messages} from '../../model/binding_match.js'
-import type {Route} from '../../model/routing.js'
-import type {ExchangeDescription} from './exchange.js'
+import {type JsonObject, omitUndefined, toCanonicalJson} from '../../lib/json.ts'
+import {formatQuantity} from '../../lib/numbers.ts'
+import {formatList} from '../../lib/text.ts'
+import {isModelledType, type Messages} from '../../model/binding_match.ts'
+import type {Route} from '../../model/routing.ts'
+import type {ExchangeDescription} from './exchange.ts'
 
 const branches = {
   unicode: {middle: '├─ ', last: '└─ ', through: '│  '},

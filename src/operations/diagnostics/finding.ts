@@ -1,5 +1,5 @@
-import {groupValues} from '../../lib/collections.js'
-import type {ClientApplication} from '../../model/application.js'
+import {groupValues} from '../../lib/collections.ts'
+import type {ClientApplication} from '../../model/application.ts'
 
 /** An object that a finding is about. Nodes and users have no virtual host. */
 export type FindingSubject = {

@@ -1,25 +1,25 @@
-import * as overview from '../../client/api/overview.js'
-import {maxNamedObjects} from '../../client/api/queues/single.js'
-import {noStatistics} from '../../client/api/statistics.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {InvalidName} from '../../lib/errors.js'
-import {prefetch} from '../../lib/parallel.js'
-import {supports} from '../../model/capabilities.js'
-import {findDeadLetterRoute} from '../../model/dead_letters.js'
-import {countPolls} from '../../model/polling.js'
-import {isAvailable, QueueUnavailable} from '../../model/queue_counts.js'
-import {addChannelHistories, isStalled, type QueueSnapshot} from '../snapshot/history.js'
-import {findDetails, type QueueDetails} from '../snapshot/queue_details.js'
+import * as overview from '../../client/api/overview.ts'
+import {maxNamedObjects} from '../../client/api/queues/single.ts'
+import {noStatistics} from '../../client/api/statistics.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {InvalidName} from '../../lib/errors.ts'
+import {prefetch} from '../../lib/parallel.ts'
+import {supports} from '../../model/capabilities.ts'
+import {findDeadLetterRoute} from '../../model/dead_letters.ts'
+import {countPolls} from '../../model/polling.ts'
+import {isAvailable, QueueUnavailable} from '../../model/queue_counts.ts'
+import {addChannelHistories, isStalled, type QueueSnapshot} from '../snapshot/history.ts'
+import {findDetails, type QueueDetails} from '../snapshot/queue_details.ts'
 import {
   addObjects,
   assertNotDeleted,
   createSnapshotLists,
   type Snapshot,
   takeNodeSnapshot,
-} from '../snapshot/snapshot.js'
-import {addActivity} from './activity.js'
-import {ClusterView} from './cluster_view.js'
-import {noConsumerRule} from './health/backlog.js'
+} from '../snapshot/snapshot.ts'
+import {addActivity} from './activity.ts'
+import {ClusterView} from './cluster_view.ts'
+import {noConsumerRule} from './health/backlog.ts'
 
 class NeedsFullSnapshot extends Error {}
 

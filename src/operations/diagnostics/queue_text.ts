@@ -1,4 +1,4 @@
-import type {JsonObject} from '../../lib/json.js'
+import type {JsonObject} from '../../lib/json.ts'
 import {
   formatApproximateDuration,
   formatCount,
@@ -6,15 +6,15 @@ import {
   formatPerSecond,
   formatQuantity,
   formatSize,
-} from '../../lib/numbers.js'
-import {formatApplication} from '../../model/application.js'
-import type {DeadLetterRoute} from '../../model/dead_letters.js'
-import {countOf} from '../../model/queue_counts.js'
-import type {RetentionLimit} from '../../model/retention.js'
-import {type DescriptionListItem, formatDescriptionList} from '../../output/description_list.js'
-import type {ConsumerDescription, QueueDescription} from './queue.js'
-import type {LimitUsage, SegmentSize} from './queue_usage.js'
-import {type FindingStyle, findingToJson, formatFindingsBySeverity} from './text.js'
+} from '../../lib/numbers.ts'
+import {formatApplication} from '../../model/application.ts'
+import type {DeadLetterRoute} from '../../model/dead_letters.ts'
+import {countOf} from '../../model/queue_counts.ts'
+import type {RetentionLimit} from '../../model/retention.ts'
+import {type DescriptionListItem, formatDescriptionList} from '../../output/description_list.ts'
+import type {ConsumerDescription, QueueDescription} from './queue.ts'
+import type {LimitUsage, SegmentSize} from './queue_usage.ts'
+import {type FindingStyle, findingToJson, formatFindingsBySeverity} from './text.ts'
 
 /** Formats a queue description as human-readable sections. */
 export function formatQueueDescription(

@@ -1,8 +1,8 @@
-import {toEpochMs} from '../../lib/dates.js'
-import type {JsonObject} from '../../lib/json.js'
-import {type Count, countOf, sumOf} from '../../model/queue_counts.js'
-import {lengthLimits, type Retention} from '../../model/retention.js'
-import type {QueueDetails} from '../snapshot/queue_details.js'
+import {toEpochMs} from '../../lib/dates.ts'
+import type {JsonObject} from '../../lib/json.ts'
+import {type Count, countOf, sumOf} from '../../model/queue_counts.ts'
+import {lengthLimits, type Retention} from '../../model/retention.ts'
+import type {QueueDetails} from '../snapshot/queue_details.ts'
 
 export interface LimitUsage {
   name: (typeof lengthLimits)[number]

@@ -1,7 +1,7 @@
-import {getItems, mapItems} from '../../client/api/definitions/items.js'
-import {isObject, type Json, type JsonObject, omitFields} from '../../lib/json.js'
-import {checksumOf, parseJournal, type StoredJournal} from '../replace/journal.js'
-import {journalPrefix} from '../temporary.js'
+import {getItems, mapItems} from '../../client/api/definitions/items.ts'
+import {isObject, type Json, type JsonObject, omitFields} from '../../lib/json.ts'
+import {checksumOf, parseJournal, type StoredJournal} from '../replace/journal.ts'
+import {journalPrefix} from '../temporary.ts'
 
 /** rabbitmqctl exports the value of a global parameter as a list of pairs, and null as text (4.2.5). */
 function fromCliExport(value: Json): Json {

@@ -1,9 +1,9 @@
-import {getItems, getKey, identityFields, mapItems} from '../../client/api/definitions/items.js'
-import {isTemporary as isTemporaryGrant} from '../../client/api/permissions/marker.js'
-import {groupValues, mapValues} from '../../lib/collections.js'
-import {isObject, type JsonObject, omitFields} from '../../lib/json.js'
-import {isRmqctlObject, markerName, temporaryObjectName, temporaryPolicyPrefix} from '../temporary.js'
-import {unblockUsers} from './journals.js'
+import {getItems, getKey, identityFields, mapItems} from '../../client/api/definitions/items.ts'
+import {isTemporary as isTemporaryGrant} from '../../client/api/permissions/marker.ts'
+import {groupValues, mapValues} from '../../lib/collections.ts'
+import {isObject, type JsonObject, omitFields} from '../../lib/json.ts'
+import {isRmqctlObject, markerName, temporaryObjectName, temporaryPolicyPrefix} from '../temporary.ts'
+import {unblockUsers} from './journals.ts'
 
 // The objects that rmqctl creates for one command or one migration, as they appear in definitions.
 

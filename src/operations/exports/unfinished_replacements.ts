@@ -1,10 +1,10 @@
-import {describeOwner} from '../../client/api/definitions/items.js'
-import {ToolError} from '../../lib/errors.js'
-import type {JsonObject} from '../../lib/json.js'
-import {formatList} from '../../lib/text.js'
-import {isEmptyJournal, type StoredJournal} from '../replace/journal.js'
-import {listJournalsIn} from './journals.js'
-import {listDivertedOwners} from './own_objects.js'
+import {describeOwner} from '../../client/api/definitions/items.ts'
+import {ToolError} from '../../lib/errors.ts'
+import type {JsonObject} from '../../lib/json.ts'
+import {formatList} from '../../lib/text.ts'
+import {isEmptyJournal, type StoredJournal} from '../replace/journal.ts'
+import {listJournalsIn} from './journals.ts'
+import {listDivertedOwners} from './own_objects.ts'
 
 // During a replacement, the broker may lack the queue or exchange, and its shovels.
 

@@ -1,12 +1,12 @@
-import * as queues from '../../client/api/queues/index.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {ToolError} from '../../lib/errors.js'
-import {formatDuration} from '../../lib/numbers.js'
-import type {Shutdown} from '../../output/signals.js'
-import {assertLocalReplica, type Offset, StreamReader} from '../messages/stream/reader.js'
-import type {ResourceRef} from '../state/counts.js'
-import {toEnd} from '../state/shovels.js'
-import type {Link} from './declare.js'
+import * as queues from '../../client/api/queues/index.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {ToolError} from '../../lib/errors.ts'
+import {formatDuration} from '../../lib/numbers.ts'
+import type {Shutdown} from '../../output/signals.ts'
+import {assertLocalReplica, type Offset, StreamReader} from '../messages/stream/reader.ts'
+import type {ResourceRef} from '../state/counts.ts'
+import {toEnd} from '../state/shovels.ts'
+import type {Link} from './declare.ts'
 
 interface StreamOptions {
   offset: Offset | undefined

@@ -1,6 +1,6 @@
-import {describeRisk} from '../../model/risks/risk.js'
-import {fetchUpstreamRisks} from '../state/risks.js'
-import type {LinkKind} from './declare.js'
+import {describeRisk} from '../../model/risks/risk.ts'
+import {fetchUpstreamRisks} from '../state/risks.ts'
+import type {LinkKind} from './declare.ts'
 
 /** The defaults and checks of an upstream. @see https://www.rabbitmq.com/docs/federation-reference#upstreams */
 export const upstream: LinkKind = {

@@ -1,21 +1,21 @@
-import * as bindings from '../../client/api/bindings/index.js'
-import * as exchanges from '../../client/api/exchanges/index.js'
-import * as permissions from '../../client/api/permissions/index.js'
-import {assertPermitted} from '../../client/api/permissions/prediction.js'
-import * as session from '../../client/api/session/index.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {toNeed} from '../../client/http/needs.js'
-import {ignoreError, ignoreStatus, onStatus, ToolError} from '../../lib/errors.js'
-import {awaitInOrder, mapConcurrently} from '../../lib/parallel.js'
-import {formatList} from '../../lib/text.js'
-import {compileBytePatterns} from '../../model/byte_pattern.js'
+import * as bindings from '../../client/api/bindings/index.ts'
+import * as exchanges from '../../client/api/exchanges/index.ts'
+import * as permissions from '../../client/api/permissions/index.ts'
+import {assertPermitted} from '../../client/api/permissions/prediction.ts'
+import * as session from '../../client/api/session/index.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {toNeed} from '../../client/http/needs.ts'
+import {ignoreError, ignoreStatus, onStatus, ToolError} from '../../lib/errors.ts'
+import {awaitInOrder, mapConcurrently} from '../../lib/parallel.ts'
+import {formatList} from '../../lib/text.ts'
+import {compileBytePatterns} from '../../model/byte_pattern.ts'
 import {
   createLastingChooser,
   type ExchangeTopology,
   lastingExchangeProperties,
   listLastingNames,
-} from '../../model/lasting_exchanges.js'
-import type {ResourceRef} from '../state/counts.js'
+} from '../../model/lasting_exchanges.ts'
+import type {ResourceRef} from '../state/counts.ts'
 
 /** A queue and its lasting exchange. */
 export interface Delivery {

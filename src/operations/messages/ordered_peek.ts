@@ -1,11 +1,11 @@
 // A quorum queue puts peeked messages behind its other redelivered messages or, without a delivery limit, behind all
 // messages. So a peek rotates that part of the queue, and further peeks can complete the rotation.
 import {createHash} from 'node:crypto'
-import {omitDeliveryCounts, type ReceivedMessage} from '../../client/api/messages/index.js'
-import {getProperties} from '../../client/api/messages/losses.js'
-import {ignoreError, ToolError} from '../../lib/errors.js'
-import {type Json, toCanonicalJson} from '../../lib/json.js'
-import {costsAttempts, countRequeues, mayBeInherited, type PeekPlan, selectExceeded} from './peek.js'
+import {omitDeliveryCounts, type ReceivedMessage} from '../../client/api/messages/index.ts'
+import {getProperties} from '../../client/api/messages/losses.ts'
+import {ignoreError, ToolError} from '../../lib/errors.ts'
+import {type Json, toCanonicalJson} from '../../lib/json.ts'
+import {costsAttempts, countRequeues, mayBeInherited, type PeekPlan, selectExceeded} from './peek.ts'
 
 interface OrderedPeekOptions {
   plan: PeekPlan

@@ -1,17 +1,17 @@
-import type {ReceivedMessage} from '../../client/api/messages/index.js'
-import {getProperties} from '../../client/api/messages/losses.js'
-import {fetchPolicyRules} from '../../client/api/policies/rules.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {clock} from '../../lib/clock.js'
-import {HttpError, ignoreError, isTransient, TooLarge, ToolError} from '../../lib/errors.js'
-import {poll} from '../../lib/poll.js'
-import {supports} from '../../model/capabilities.js'
-import {readDeaths} from '../../model/deaths.js'
-import type {PolicyRules} from '../../model/effective_policy.js'
-import type {RetryDelay} from '../../model/retention.js'
-import type {Context} from '../../output/context.js'
-import {checkTag} from '../preflight.js'
-import {awaitQuorumTick, fetchDepth, type ResourceRef} from '../state/counts.js'
+import type {ReceivedMessage} from '../../client/api/messages/index.ts'
+import {getProperties} from '../../client/api/messages/losses.ts'
+import {fetchPolicyRules} from '../../client/api/policies/rules.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {clock} from '../../lib/clock.ts'
+import {HttpError, ignoreError, isTransient, TooLarge, ToolError} from '../../lib/errors.ts'
+import {poll} from '../../lib/poll.ts'
+import {supports} from '../../model/capabilities.ts'
+import {readDeaths} from '../../model/deaths.ts'
+import type {PolicyRules} from '../../model/effective_policy.ts'
+import type {RetryDelay} from '../../model/retention.ts'
+import type {Context} from '../../output/context.ts'
+import {checkTag} from '../preflight.ts'
+import {awaitQuorumTick, fetchDepth, type ResourceRef} from '../state/counts.ts'
 import {
   clearTemporaryPolicy,
   copyPolicy,
@@ -25,8 +25,8 @@ import {
   suspendRetryDelay,
   toDeliveryLimitPlan,
   toRiskyPlan,
-} from './move/delivery_limit.js'
-import {withRouteCleanup} from './move/errors.js'
+} from './move/delivery_limit.ts'
+import {withRouteCleanup} from './move/errors.ts'
 
 // A quorum queue drops peeked messages that are at its delivery limit. RabbitMQ 4.3 does not count requeues, but still
 // drops them if the request is aborted, or fetches more than about 30 messages.

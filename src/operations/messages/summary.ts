@@ -1,9 +1,9 @@
-import type {ShownMessage} from '../../client/api/messages/index.js'
-import {getProperties} from '../../client/api/messages/losses.js'
-import {type JsonObject, toCanonicalJson} from '../../lib/json.js'
-import {readDeaths} from '../../model/deaths.js'
-import {readOriginalKey} from './move/original_keys.js'
-import type {Origins} from './move/origins.js'
+import type {ShownMessage} from '../../client/api/messages/index.ts'
+import {getProperties} from '../../client/api/messages/losses.ts'
+import {type JsonObject, toCanonicalJson} from '../../lib/json.ts'
+import {readDeaths} from '../../model/deaths.ts'
+import {readOriginalKey} from './move/original_keys.ts'
+import type {Origins} from './move/origins.ts'
 
 const exceptionHeaders = ['NServiceBus.ExceptionInfo.ExceptionType', 'MT-Fault-ExceptionType']
 

@@ -1,27 +1,27 @@
-import {findListeners} from '../../client/api/cluster.js'
-import * as nodes from '../../client/api/nodes/index.js'
-import * as overview from '../../client/api/overview.js'
-import * as parameters from '../../client/api/parameters.js'
-import type {Credentials, PasswordCredentials} from '../../client/http/auth.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {resolveCluster} from '../../config/clusters.js'
-import {connect} from '../../config/connect.js'
-import type {ConnectionFlags} from '../../config/layers.js'
-import type {Settings} from '../../config/resolve.js'
-import {ToolError} from '../../lib/errors.js'
-import {toCanonicalJson} from '../../lib/json.js'
-import type {Context} from '../../output/context.js'
+import {findListeners} from '../../client/api/cluster.ts'
+import * as nodes from '../../client/api/nodes/index.ts'
+import * as overview from '../../client/api/overview.ts'
+import * as parameters from '../../client/api/parameters.ts'
+import type {Credentials, PasswordCredentials} from '../../client/http/auth.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {resolveCluster} from '../../config/clusters.ts'
+import {connect} from '../../config/connect.ts'
+import type {ConnectionFlags} from '../../config/layers.ts'
+import type {Settings} from '../../config/resolve.ts'
+import {ToolError} from '../../lib/errors.ts'
+import {toCanonicalJson} from '../../lib/json.ts'
+import type {Context} from '../../output/context.ts'
 
 /** The cluster that is being migrated from, and how the new cluster reaches it. */
 export class OldCluster {
   readonly #settings: Settings
+  readonly client: HttpClient
+  /** The profile name, such as `blue`, or the URL. */
+  readonly name: string
 
-  private constructor(
-    readonly client: HttpClient,
-    /** The profile name, such as `blue`, or the URL. */
-    readonly name: string,
-    settings: Settings,
-  ) {
+  private constructor(client: HttpClient, name: string, settings: Settings) {
+    this.client = client
+    this.name = name
     this.#settings = settings
   }
 

@@ -1,12 +1,12 @@
-import {areAllInService} from '../../client/api/nodes/index.js'
-import * as policies from '../../client/api/policies/index.js'
-import {listUnavailable} from '../../client/api/queues/unavailable.js'
-import {clusterSupports} from '../../client/api/versions.js'
-import {VhostNotFound} from '../../client/broker_errors.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {ignoreError, ToolError} from '../../lib/errors.js'
-import {hasNoReplica, noReplicaAdvice} from '../../model/queue_counts.js'
-import {isRmqctlObject, migrationPrefix} from '../temporary.js'
+import {areAllInService} from '../../client/api/nodes/index.ts'
+import * as policies from '../../client/api/policies/index.ts'
+import {listUnavailable} from '../../client/api/queues/unavailable.ts'
+import {clusterSupports} from '../../client/api/versions.ts'
+import {VhostNotFound} from '../../client/broker_errors.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {ignoreError, ToolError} from '../../lib/errors.ts'
+import {hasNoReplica, noReplicaAdvice} from '../../model/queue_counts.ts'
+import {isRmqctlObject, migrationPrefix} from '../temporary.ts'
 
 /** Makes the copy of an operator policy take precedence over the original. */
 const priorityOffset = 1_000_000

@@ -1,13 +1,13 @@
-import {findListeners} from '../../client/api/cluster.js'
-import * as environment from '../../client/api/nodes/environment.js'
-import {parseTermination} from '../../client/api/shovels.js'
-import {nodeSupports} from '../../client/api/versions.js'
-import {hiddenReason} from '../../client/exit_reason.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {exchange} from '../definitions/kinds/index.js'
-import type {DefinitionItem} from '../definitions/kinds/kind.js'
-import {describeItemWithVhost} from '../definitions/load/naming.js'
-import type {ClusterClients} from './sides.js'
+import {findListeners} from '../../client/api/cluster.ts'
+import * as environment from '../../client/api/nodes/environment.ts'
+import {parseTermination} from '../../client/api/shovels.ts'
+import {nodeSupports} from '../../client/api/versions.ts'
+import {hiddenReason} from '../../client/exit_reason.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {exchange} from '../definitions/kinds/index.ts'
+import type {DefinitionItem} from '../definitions/kinds/kind.ts'
+import {describeItemWithVhost} from '../definitions/load/naming.ts'
+import type {ClusterClients} from './sides.ts'
 
 /** Exchange types that store messages themselves, where no shovel can reach them. */
 const storingExchangeTypes: Readonly<Partial<Record<string, string>>> = {

@@ -1,13 +1,13 @@
-import {fetchTopology} from '../../client/api/bindings/topology.js'
-import * as queues from '../../client/api/queues/index.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {groupBy} from '../../lib/collections.js'
-import {mapConcurrently} from '../../lib/parallel.js'
-import {planDeliveries} from '../messages/lasting_exchange.js'
-import {preflight, type Requirements} from '../preflight.js'
-import {assertDistinctClusters, type OldCluster} from './clusters.js'
-import {isLinkable} from './queue_pairs.js'
-import type {ClusterSide} from './sides.js'
+import {fetchTopology} from '../../client/api/bindings/topology.ts'
+import * as queues from '../../client/api/queues/index.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {groupBy} from '../../lib/collections.ts'
+import {mapConcurrently} from '../../lib/parallel.ts'
+import {planDeliveries} from '../messages/lasting_exchange.ts'
+import {preflight, type Requirements} from '../preflight.ts'
+import {assertDistinctClusters, type OldCluster} from './clusters.ts'
+import {isLinkable} from './queue_pairs.ts'
+import type {ClusterSide} from './sides.ts'
 
 /** The administrator tag is needed to read all definitions, and statistics to see which clients use the queues. */
 const common = {purpose: 'migrate', tag: 'administrator', needsStatistics: true} as const satisfies Requirements

@@ -1,11 +1,11 @@
 import {createHash, randomBytes} from 'node:crypto'
-import * as permissions from '../../client/api/permissions/index.js'
-import * as users from '../../client/api/users/index.js'
-import {ignoreNotFound} from '../../client/broker_errors.js'
-import type {PasswordCredentials} from '../../client/http/auth.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {lastingSuffix} from '../../model/lasting_exchanges.js'
-import {migrationPrefix} from '../temporary.js'
+import * as permissions from '../../client/api/permissions/index.ts'
+import * as users from '../../client/api/users/index.ts'
+import {ignoreNotFound} from '../../client/broker_errors.ts'
+import type {PasswordCredentials} from '../../client/http/auth.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {lastingSuffix} from '../../model/lasting_exchanges.ts'
+import {migrationPrefix} from '../temporary.ts'
 
 // The policymakers of a virtual host can read and edit its shovels, so each virtual host has its own user on the old
 // cluster. The name contains hashes of the virtual host and of the random password. Only administrators can create

@@ -1,4 +1,4 @@
-import type {HttpClient} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.ts'
 
 export type ClusterSide = 'old' | 'new'
 

@@ -1,6 +1,6 @@
-import {findFailingLinks, hiddenShovelReason} from './links.js'
-import type {LinkProgress} from './progress.js'
-import type {ClusterClients} from './sides.js'
+import {findFailingLinks, hiddenShovelReason} from './links.ts'
+import type {LinkProgress} from './progress.ts'
+import type {ClusterClients} from './sides.ts'
 
 /** A queue whose shovel is not running or cannot be checked. `migrate status` prints these fields. */
 export interface BlockedTransfer {

@@ -1,10 +1,10 @@
-import * as bindings from '../../client/api/bindings/index.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {consumeConcurrently} from '../../lib/parallel.js'
-import {toBindingKey} from '../../model/routing.js'
-import {importTopicBindings} from '../state/topic_bindings.js'
-import {isTemporary} from '../temporary.js'
-import type {ItemRef} from './item.js'
+import * as bindings from '../../client/api/bindings/index.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {consumeConcurrently} from '../../lib/parallel.ts'
+import {toBindingKey} from '../../model/routing.ts'
+import {importTopicBindings} from '../state/topic_bindings.ts'
+import {isTemporary} from '../temporary.ts'
+import type {ItemRef} from './item.ts'
 
 /** Pairs each binding of `from` with its equivalent for `to`, except those from other temporary exchanges. */
 export async function listBindingCopies(client: HttpClient, from: ItemRef, to: string) {

@@ -1,13 +1,13 @@
-import * as connections from '../../client/api/connections/index.js'
-import {listTrackedForUser} from '../../client/api/connections/tracked.js'
-import * as limits from '../../client/api/limits.js'
-import {findOrList} from '../../client/api/lookup.js'
-import {ConnectionNotFound, ignoreNotFound} from '../../client/broker_errors.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {ignoreError} from '../../lib/errors.js'
-import type {Json} from '../../lib/json.js'
-import {consumeConcurrently} from '../../lib/parallel.js'
-import type {Journal} from './journal.js'
+import * as connections from '../../client/api/connections/index.ts'
+import {listTrackedForUser} from '../../client/api/connections/tracked.ts'
+import * as limits from '../../client/api/limits.ts'
+import {findOrList} from '../../client/api/lookup.ts'
+import {ConnectionNotFound, ignoreNotFound} from '../../client/broker_errors.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {ignoreError} from '../../lib/errors.ts'
+import type {Json} from '../../lib/json.ts'
+import {consumeConcurrently} from '../../lib/parallel.ts'
+import type {Journal} from './journal.ts'
 
 type Users = Journal['blockedUsers']
 

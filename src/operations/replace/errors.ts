@@ -1,6 +1,6 @@
-import {ToolError} from '../../lib/errors.js'
-import {temporaryObjectName} from '../temporary.js'
-import type {ReplacementItem} from './item.js'
+import {ToolError} from '../../lib/errors.ts'
+import {temporaryObjectName} from '../temporary.ts'
+import type {ReplacementItem} from './item.ts'
 
 /** Thrown if a replacement and its rollback both failed. Running the command again resumes it. */
 export class IncompleteReplacementError extends ToolError {}

@@ -1,16 +1,16 @@
-import * as deletionMarks from '../../client/api/exchanges/deletion_marks.js'
-import * as queues from '../../client/api/queues/index.js'
-import * as session from '../../client/api/session/index.js'
-import {VhostNotFound} from '../../client/broker_errors.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {clock} from '../../lib/clock.js'
-import {isForbidden} from '../../lib/errors.js'
-import {formatList} from '../../lib/text.js'
-import {countOf, describeMessages} from '../../model/queue_counts.js'
-import {keyOf} from '../../model/topology.js'
-import {type DiagnosticRule, type Finding, runRules, vhostSubject} from '../diagnostics/finding.js'
-import type {QueueSnapshot} from '../snapshot/history.js'
-import {listIfVisible, type Snapshot} from '../snapshot/snapshot.js'
+import * as deletionMarks from '../../client/api/exchanges/deletion_marks.ts'
+import * as queues from '../../client/api/queues/index.ts'
+import * as session from '../../client/api/session/index.ts'
+import {VhostNotFound} from '../../client/broker_errors.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {clock} from '../../lib/clock.ts'
+import {isForbidden} from '../../lib/errors.ts'
+import {formatList} from '../../lib/text.ts'
+import {countOf, describeMessages} from '../../model/queue_counts.ts'
+import {keyOf} from '../../model/topology.ts'
+import {type DiagnosticRule, type Finding, runRules, vhostSubject} from '../diagnostics/finding.ts'
+import type {QueueSnapshot} from '../snapshot/history.ts'
+import {listIfVisible, type Snapshot} from '../snapshot/snapshot.ts'
 import {
   isRmqctlObject,
   isStagingQueue,
@@ -18,7 +18,7 @@ import {
   isUnusedMovePolicy,
   temporaryObjectName,
   toMoveNamePattern,
-} from '../temporary.js'
+} from '../temporary.ts'
 import {
   describeJournal,
   describeUnknownFormat,
@@ -27,8 +27,8 @@ import {
   type Journal,
   readJournals,
   type UnusableJournal,
-} from './journal.js'
-import {isLeaseHeld} from './lease.js'
+} from './journal.ts'
+import {isLeaseHeld} from './lease.ts'
 
 /** A replaced queue and the temporary queue that still holds some of its messages. */
 interface LeftoverMessages {

@@ -1,6 +1,6 @@
-import type {BindingIdentity} from '../../client/api/bindings/index.js'
-import type {JsonObject} from '../../lib/json.js'
-import type {PendingRequest} from '../state/orphaned_queue.js'
+import type {BindingIdentity} from '../../client/api/bindings/index.ts'
+import type {JsonObject} from '../../lib/json.ts'
+import type {PendingRequest} from '../state/orphaned_queue.ts'
 
 /** A queue or an exchange in RabbitMQ's definitions format. The type of a queue is one of its arguments. */
 export type ResourceDefinition = {

@@ -1,7 +1,7 @@
 import {brotliCompressSync, brotliDecompressSync, constants} from 'node:zlib'
-import {isPlain} from '../../client/api/parameters.js'
-import {isObject, type Json, type JsonObject, parse, stringify} from '../../lib/json.js'
-import {hasOnlyFields} from './journal_schema.js'
+import {isPlain} from '../../client/api/parameters.ts'
+import {isObject, type Json, type JsonObject, parse, stringify} from '../../lib/json.ts'
+import {hasOnlyFields} from './journal_schema.ts'
 
 // From 4.4.1 on, a global parameter has at most 128 KiB by default. The broker measures the Erlang term, which can be three
 // times as large as its JSON.

@@ -1,6 +1,6 @@
-import {isAddressable} from '../../client/http/path.js'
-import {isObject, type Json, type JsonObject} from '../../lib/json.js'
-import {isRmqctlObject, temporaryObjectName} from '../temporary.js'
+import {isAddressable} from '../../client/http/path.ts'
+import {isObject, type Json, type JsonObject} from '../../lib/json.ts'
+import {isRmqctlObject, temporaryObjectName} from '../temporary.ts'
 
 type Value = Json | undefined
 

@@ -1,13 +1,13 @@
 import {randomInt} from 'node:crypto'
-import * as queues from '../../client/api/queues/index.js'
-import {ignoreNotFound} from '../../client/broker_errors.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {clock} from '../../lib/clock.js'
-import {HttpError, isTimeoutOrRateLimit, ToolError, UnknownOutcome} from '../../lib/errors.js'
-import {poll} from '../../lib/poll.js'
-import {isAvailable} from '../../model/queue_counts.js'
-import type {ResourceRef} from '../state/counts.js'
-import {LeaseLostError} from './errors.js'
+import * as queues from '../../client/api/queues/index.ts'
+import {ignoreNotFound} from '../../client/broker_errors.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {clock} from '../../lib/clock.ts'
+import {HttpError, isTimeoutOrRateLimit, ToolError, UnknownOutcome} from '../../lib/errors.ts'
+import {poll} from '../../lib/poll.ts'
+import {isAvailable} from '../../model/queue_counts.ts'
+import type {ResourceRef} from '../state/counts.ts'
+import {LeaseLostError} from './errors.ts'
 
 const leaseTtlMs = 5000
 

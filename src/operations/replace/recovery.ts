@@ -1,15 +1,15 @@
-import * as exchanges from '../../client/api/exchanges/index.js'
-import * as queues from '../../client/api/queues/index.js'
-import * as session from '../../client/api/session/index.js'
-import * as vhosts from '../../client/api/vhosts/index.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {ToolError} from '../../lib/errors.js'
-import {toCanonicalJson} from '../../lib/json.js'
-import {escapeLineForTerminal} from '../../output/terminal.js'
-import {temporaryObjectName} from '../temporary.js'
-import {listBlockedUsers} from './block_clients.js'
-import {matchesExchange} from './exchange.js'
-import type {ItemRef, ReplacementItem} from './item.js'
+import * as exchanges from '../../client/api/exchanges/index.ts'
+import * as queues from '../../client/api/queues/index.ts'
+import * as session from '../../client/api/session/index.ts'
+import * as vhosts from '../../client/api/vhosts/index.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {ToolError} from '../../lib/errors.ts'
+import {toCanonicalJson} from '../../lib/json.ts'
+import {escapeLineForTerminal} from '../../output/terminal.ts'
+import {temporaryObjectName} from '../temporary.ts'
+import {listBlockedUsers} from './block_clients.ts'
+import {matchesExchange} from './exchange.ts'
+import type {ItemRef, ReplacementItem} from './item.ts'
 import {
   checksumOf,
   describeJournal,
@@ -18,8 +18,8 @@ import {
   type Journal,
   quoteName,
   type StoredJournal,
-} from './journal.js'
-import {comparedFields, isReplaced} from './queues/definition.js'
+} from './journal.ts'
+import {comparedFields, isReplaced} from './queues/definition.ts'
 
 /** The objects that a command's arguments or definitions files cover. */
 export interface RunSelection {

@@ -1,4 +1,4 @@
-import type {Requirements} from '../preflight.js'
+import type {Requirements} from '../preflight.ts'
 
 /** What every queue replacement needs. If there may be messages to move, it needs the shovel plugin too. */
 export const queueReplacementRequirements: Requirements = {

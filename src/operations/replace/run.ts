@@ -1,16 +1,16 @@
-import * as parameters from '../../client/api/parameters.js'
-import * as policies from '../../client/api/policies/index.js'
-import {ignoreNotFound} from '../../client/broker_errors.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {clock} from '../../lib/clock.js'
-import {ToolError} from '../../lib/errors.js'
-import {omitUndefined} from '../../lib/json.js'
-import {awaitInOrder} from '../../lib/parallel.js'
-import {ChecksumWriter, computeChecksum, createUserStore} from '../checksums.js'
-import type {ResourceRef} from '../state/counts.js'
-import {generateTemporaryName, journalPrefix, journalPurpose} from '../temporary.js'
-import {LeaseLostError} from './errors.js'
-import type {ReplacementItem} from './item.js'
+import * as parameters from '../../client/api/parameters.ts'
+import * as policies from '../../client/api/policies/index.ts'
+import {ignoreNotFound} from '../../client/broker_errors.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {clock} from '../../lib/clock.ts'
+import {ToolError} from '../../lib/errors.ts'
+import {omitUndefined} from '../../lib/json.ts'
+import {awaitInOrder} from '../../lib/parallel.ts'
+import {ChecksumWriter, computeChecksum, createUserStore} from '../checksums.ts'
+import type {ResourceRef} from '../state/counts.ts'
+import {generateTemporaryName, journalPrefix, journalPurpose} from '../temporary.ts'
+import {LeaseLostError} from './errors.ts'
+import type {ReplacementItem} from './item.ts'
 import {
   checksumOf,
   checksumStoreOf,
@@ -21,11 +21,11 @@ import {
   type Journal,
   listJournals,
   type StoredJournal,
-} from './journal.js'
-import {encodeJournal} from './journal_encoding.js'
-import {Lease, waitForLeaseRelease} from './lease.js'
-import type {UnfinishedRun} from './recovery.js'
-import {runTestShovel} from './shovels.js'
+} from './journal.ts'
+import {encodeJournal} from './journal_encoding.ts'
+import {Lease, waitForLeaseRelease} from './lease.ts'
+import type {UnfinishedRun} from './recovery.ts'
+import {runTestShovel} from './shovels.ts'
 
 /** One command's replacement of queues and exchanges in a virtual host, with its journal and its lease. */
 export class ReplacementRun {
@@ -46,14 +46,12 @@ export class ReplacementRun {
   #lastWrite: Promise<unknown> = Promise.resolve()
   #isWriteQueued = false
   readonly #lease: Lease
+  readonly name: string
+  readonly journal: Journal
 
-  private constructor(
-    client: HttpClient,
-    readonly name: string,
-    lease: Lease,
-    readonly journal: Journal,
-    recoveredChecksum?: string,
-  ) {
+  private constructor(client: HttpClient, name: string, lease: Lease, journal: Journal, recoveredChecksum?: string) {
+    this.name = name
+    this.journal = journal
     this.#lease = lease
     this.client = client.withGuard(lease.assertHeld)
     this.isRecovered = recoveredChecksum !== undefined

@@ -1,16 +1,16 @@
-import * as parameters from '../../client/api/parameters.js'
-import * as users from '../../client/api/users/index.js'
-import {ParameterNotFound} from '../../client/broker_errors.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {compareBytes} from '../../lib/byte_order.js'
-import {ignoreError, ToolError} from '../../lib/errors.js'
-import {isObject, type Json, type JsonObject} from '../../lib/json.js'
-import {poll} from '../../lib/poll.js'
-import {ChecksumWriter, computeChecksum, createUserStore} from '../checksums.js'
-import {describeUnknownFormat} from '../replace/journal.js'
-import {hasOnlyFields, isJournalName} from '../replace/journal_schema.js'
-import {generateTemporaryName} from '../temporary.js'
-import type {NodeProcess} from './nodes.js'
+import * as parameters from '../../client/api/parameters.ts'
+import * as users from '../../client/api/users/index.ts'
+import {ParameterNotFound} from '../../client/broker_errors.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {compareBytes} from '../../lib/byte_order.ts'
+import {ignoreError, ToolError} from '../../lib/errors.ts'
+import {isObject, type Json, type JsonObject} from '../../lib/json.ts'
+import {poll} from '../../lib/poll.ts'
+import {ChecksumWriter, computeChecksum, createUserStore} from '../checksums.ts'
+import {describeUnknownFormat} from '../replace/journal.ts'
+import {hasOnlyFields, isJournalName} from '../replace/journal_schema.ts'
+import {generateTemporaryName} from '../temporary.ts'
+import type {NodeProcess} from './nodes.ts'
 
 /** How far a rolling restart has come. It is stored on the broker, so the field names are a persistent format. */
 export type Progress = {
@@ -154,16 +154,14 @@ export class RestartJournal {
   #pendingWrite: Promise<void> | undefined
   readonly #client: HttpClient
   readonly #predecessors: readonly StoredRestartJournal[]
+  readonly progress: Progress
 
   /**
    * @param progress the caller updates this object in place, and each periodic write stores it on the broker
    * @param predecessors the journals of the interrupted rolling restarts that this one takes over from
    */
-  constructor(
-    client: HttpClient,
-    readonly progress: Progress,
-    predecessors: readonly StoredRestartJournal[],
-  ) {
+  constructor(client: HttpClient, progress: Progress, predecessors: readonly StoredRestartJournal[]) {
+    this.progress = progress
     this.#client = client
     this.#predecessors = predecessors
   }

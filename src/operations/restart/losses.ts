@@ -1,11 +1,11 @@
-import {createRequest, indexByKey} from '../../client/api/queues/request.js'
-import {hasRates} from '../../client/api/statistics.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {supports} from '../../model/capabilities.js'
-import {type Count, countOf, describeMessages, isAvailable} from '../../model/queue_counts.js'
-import {keyOf} from '../../model/topology.js'
-import {listVersions, type NodeState} from './nodes.js'
-import {formatQueueName, hasSingleCopy, type ObservedQueue} from './queues.js'
+import {createRequest, indexByKey} from '../../client/api/queues/request.ts'
+import {hasRates} from '../../client/api/statistics.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {supports} from '../../model/capabilities.ts'
+import {type Count, countOf, describeMessages, isAvailable} from '../../model/queue_counts.ts'
+import {keyOf} from '../../model/topology.ts'
+import {listVersions, type NodeState} from './nodes.ts'
+import {formatQueueName, hasSingleCopy, type ObservedQueue} from './queues.ts'
 
 /** Messages that a restart would lose. */
 export interface MessageLoss {

@@ -1,10 +1,10 @@
-import * as cluster from '../../client/api/cluster.js'
-import * as health from '../../client/api/health.js'
-import * as nodes from '../../client/api/nodes/index.js'
-import {isClientProtocol} from '../../client/api/nodes/startup.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {compareBytes} from '../../lib/byte_order.js'
-import {formatList} from '../../lib/text.js'
+import * as cluster from '../../client/api/cluster.ts'
+import * as health from '../../client/api/health.ts'
+import * as nodes from '../../client/api/nodes/index.ts'
+import {isClientProtocol} from '../../client/api/nodes/startup.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {compareBytes} from '../../lib/byte_order.ts'
+import {formatList} from '../../lib/text.ts'
 
 /** The operating system process of a node, from the statistics. Comparing two readings reveals a restart. */
 export type NodeProcess = {

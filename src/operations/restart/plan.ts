@@ -1,21 +1,21 @@
 import {createHash} from 'node:crypto'
-import * as features from '../../client/api/features.js'
-import * as overview from '../../client/api/overview.js'
-import {statisticsDelayMs} from '../../client/data_sources.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {clock} from '../../lib/clock.js'
-import {groupValues} from '../../lib/collections.js'
-import {formatList} from '../../lib/text.js'
-import {supports} from '../../model/capabilities.js'
-import {type Finding, isError} from '../diagnostics/finding.js'
-import {checkUpgrade} from '../diagnostics/upgrade/index.js'
-import {prematureKhepriRule} from '../diagnostics/upgrade/nodes.js'
-import {unsynchronisedMirrorsRule} from '../diagnostics/upgrade/queues.js'
-import {readinessRules} from '../diagnostics/upgrade/readiness.js'
-import {findSingleStepObstacle, matchesTarget} from '../diagnostics/upgrade/versions.js'
-import type {Requirements} from '../preflight.js'
-import {describeJournal, describeUnknownFormat, readJournals, type StoredJournal} from '../replace/journal.js'
-import {isJournalName} from '../replace/journal_schema.js'
+import * as features from '../../client/api/features.ts'
+import * as overview from '../../client/api/overview.ts'
+import {statisticsDelayMs} from '../../client/data_sources.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {clock} from '../../lib/clock.ts'
+import {groupValues} from '../../lib/collections.ts'
+import {formatList} from '../../lib/text.ts'
+import {supports} from '../../model/capabilities.ts'
+import {type Finding, isError} from '../diagnostics/finding.ts'
+import {checkUpgrade} from '../diagnostics/upgrade/index.ts'
+import {prematureKhepriRule} from '../diagnostics/upgrade/nodes.ts'
+import {unsynchronisedMirrorsRule} from '../diagnostics/upgrade/queues.ts'
+import {readinessRules} from '../diagnostics/upgrade/readiness.ts'
+import {findSingleStepObstacle, matchesTarget} from '../diagnostics/upgrade/versions.ts'
+import type {Requirements} from '../preflight.ts'
+import {describeJournal, describeUnknownFormat, readJournals, type StoredJournal} from '../replace/journal.ts'
+import {isJournalName} from '../replace/journal_schema.ts'
 import {
   type CurrentNode,
   listInterrupted,
@@ -23,11 +23,11 @@ import {
   listUnverified,
   type Progress,
   type StoredRestartJournal,
-} from './journal.js'
-import {hasOutdatedStatistics, listDroppedPublishes, listLosses, type MessageLoss} from './losses.js'
-import {fetchNodeStates, listClusterProblems, listVersions, type NodeCommands, type NodeState} from './nodes.js'
-import {fetchObservedQueues, hasSingleCopy, type ObservedQueue} from './queues.js'
-import {listQuorumRisks} from './replicas.js'
+} from './journal.ts'
+import {hasOutdatedStatistics, listDroppedPublishes, listLosses, type MessageLoss} from './losses.ts'
+import {fetchNodeStates, listClusterProblems, listVersions, type NodeCommands, type NodeState} from './nodes.ts'
+import {fetchObservedQueues, hasSingleCopy, type ObservedQueue} from './queues.ts'
+import {listQuorumRisks} from './replicas.ts'
 
 /** A restart is recognised by the uptime, which only the statistics have. */
 export const restartRequirements: Requirements = {

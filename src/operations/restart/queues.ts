@@ -1,10 +1,10 @@
-import {createRequest, indexByKey} from '../../client/api/queues/request.js'
-import {listWithAndWithoutTotals} from '../../client/api/queues/totals.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {compareBytes} from '../../lib/byte_order.js'
-import {needsQuorum, type Queue} from '../../model/queue.js'
-import {availabilityFields, isAvailable} from '../../model/queue_counts.js'
-import {keyOf} from '../../model/topology.js'
+import {createRequest, indexByKey} from '../../client/api/queues/request.ts'
+import {listWithAndWithoutTotals} from '../../client/api/queues/totals.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {compareBytes} from '../../lib/byte_order.ts'
+import {needsQuorum, type Queue} from '../../model/queue.ts'
+import {availabilityFields, isAvailable} from '../../model/queue_counts.ts'
+import {keyOf} from '../../model/topology.ts'
 
 /** A queue with its current count and replicas. `statistics` lag by seconds, and are absent for a new queue. */
 export type ObservedQueue = Queue & {statistics: Partial<Queue>}

@@ -1,12 +1,12 @@
-import * as health from '../../client/api/health.js'
-import * as vhosts from '../../client/api/vhosts/index.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {clock} from '../../lib/clock.js'
-import {formatDuration} from '../../lib/numbers.js'
-import {describeOutage, isAvailable} from '../../model/queue_counts.js'
-import {matchesTarget} from '../diagnostics/upgrade/versions.js'
-import type {CurrentNode} from './journal.js'
-import {describeLoss, describeRefusedLoss, hasOutdatedStatistics, listDroppedPublishes, listLosses} from './losses.js'
+import * as health from '../../client/api/health.ts'
+import * as vhosts from '../../client/api/vhosts/index.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {clock} from '../../lib/clock.ts'
+import {formatDuration} from '../../lib/numbers.ts'
+import {describeOutage, isAvailable} from '../../model/queue_counts.ts'
+import {matchesTarget} from '../diagnostics/upgrade/versions.ts'
+import type {CurrentNode} from './journal.ts'
+import {describeLoss, describeRefusedLoss, hasOutdatedStatistics, listDroppedPublishes, listLosses} from './losses.ts'
 import {
   describeOutOfService,
   fetchNodeStates,
@@ -14,11 +14,11 @@ import {
   listClusterProblems,
   type NodeProcess,
   type NodeState,
-} from './nodes.js'
-import {listConversions, type PlannedNode, type RestartOptions} from './plan.js'
-import {fetchObservedQueues} from './queues.js'
-import {listQuorumRisks, ReplicaMonitor} from './replicas.js'
-import {type Check, StepFailed, summarize} from './wait.js'
+} from './nodes.ts'
+import {listConversions, type PlannedNode, type RestartOptions} from './plan.ts'
+import {fetchObservedQueues} from './queues.ts'
+import {listQuorumRisks, ReplicaMonitor} from './replicas.ts'
+import {type Check, StepFailed, summarize} from './wait.ts'
 
 /** How long a node may keep running after its restart command has returned, as with `reboot`. */
 export const stopGraceMs = 30_000

@@ -1,12 +1,12 @@
-import type {HttpClient} from '../../client/http/client.js'
-import {sendWithCurrentChecks} from '../../client/http/guards.js'
-import {runCheck} from '../../client/http/revalidation.js'
-import {clock} from '../../lib/clock.js'
-import {InvalidName, isAccessDenied, LoginRefused, ToolError} from '../../lib/errors.js'
-import {formatDuration} from '../../lib/numbers.js'
-import {poll} from '../../lib/poll.js'
-import type {Io} from '../../output/io.js'
-import {LeaseHeldError} from './journal.js'
+import type {HttpClient} from '../../client/http/client.ts'
+import {sendWithCurrentChecks} from '../../client/http/guards.ts'
+import {runCheck} from '../../client/http/revalidation.ts'
+import {clock} from '../../lib/clock.ts'
+import {InvalidName, isAccessDenied, LoginRefused, ToolError} from '../../lib/errors.ts'
+import {formatDuration} from '../../lib/numbers.ts'
+import {poll} from '../../lib/poll.ts'
+import type {Io} from '../../output/io.ts'
+import {LeaseHeldError} from './journal.ts'
 
 /** Checks a condition once. Resolves to the reasons to keep waiting, as clauses; none if it holds. */
 export type Check = (client: HttpClient) => Promise<string[]>

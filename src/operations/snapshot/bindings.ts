@@ -1,10 +1,10 @@
-import * as bindings from '../../client/api/bindings/index.js'
-import type {HttpClient} from '../../client/http/client.js'
-import type {JsonObject} from '../../lib/json.js'
-import type {NamedPolicy} from '../../model/policy.js'
-import type {Queue} from '../../model/queue.js'
-import {bindingFields, Routing, type Topology} from '../../model/routing.js'
-import type {Binding} from '../../model/topology.js'
+import * as bindings from '../../client/api/bindings/index.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import type {JsonObject} from '../../lib/json.ts'
+import type {NamedPolicy} from '../../model/policy.ts'
+import type {Queue} from '../../model/queue.ts'
+import {bindingFields, Routing, type Topology} from '../../model/routing.ts'
+import type {Binding} from '../../model/topology.ts'
 
 /** The objects of one virtual host. `policies` includes the operator policies. */
 interface VhostObjects extends Pick<Topology, 'exchanges'> {

@@ -1,8 +1,8 @@
-import * as authAttempts from '../../client/api/auth_attempts.js'
-import {listConnectionSamples} from '../../client/api/nodes/index.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {clock} from '../../lib/clock.js'
-import {listIfVisible, type Snapshot} from './snapshot.js'
+import * as authAttempts from '../../client/api/auth_attempts.ts'
+import {listConnectionSamples} from '../../client/api/nodes/index.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {clock} from '../../lib/clock.ts'
+import {listIfVisible, type Snapshot} from './snapshot.ts'
 
 /** The most new connections per second that are not reported. */
 const maxChurn = 50

@@ -1,9 +1,9 @@
-import {listAllProtocols} from '../../client/api/connections/index.js'
-import * as limits from '../../client/api/limits.js'
-import {findOrList} from '../../client/api/lookup.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {countBy, groupBy} from '../../lib/collections.js'
-import {type LimitUsage, listIfVisible, type Snapshot} from './snapshot.js'
+import {listAllProtocols} from '../../client/api/connections/index.ts'
+import * as limits from '../../client/api/limits.ts'
+import {findOrList} from '../../client/api/lookup.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {countBy, groupBy} from '../../lib/collections.ts'
+import {type LimitUsage, listIfVisible, type Snapshot} from './snapshot.ts'
 
 /**
  * Returns a function that adds the limits of virtual hosts and users, with their usage, to each snapshot of a cluster:

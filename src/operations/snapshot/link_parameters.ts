@@ -1,12 +1,12 @@
-import * as parameters from '../../client/api/parameters.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {ignoreError, ToolError} from '../../lib/errors.js'
-import type {JsonObject} from '../../lib/json.js'
-import {federates} from '../../model/policy.js'
-import {keyOf} from '../../model/topology.js'
-import {withOwnUrisAsLocal} from '../state/own_uris.js'
-import {findMissingEnds} from './shovel_ends.js'
-import {filterByVhost, type ShovelSnapshot, type Snapshot} from './snapshot.js'
+import * as parameters from '../../client/api/parameters.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {ignoreError, ToolError} from '../../lib/errors.ts'
+import type {JsonObject} from '../../lib/json.ts'
+import {federates} from '../../model/policy.ts'
+import {keyOf} from '../../model/topology.ts'
+import {withOwnUrisAsLocal} from '../state/own_uris.ts'
+import {findMissingEnds} from './shovel_ends.ts'
+import {filterByVhost, type ShovelSnapshot, type Snapshot} from './snapshot.ts'
 
 type Additions = Pick<Snapshot, 'shovels' | 'upstreams' | 'missingEnds' | 'hidden'>
 

@@ -1,10 +1,10 @@
-import * as federation from '../../client/api/federation.js'
-import * as shovels from '../../client/api/shovels.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {ignoreError} from '../../lib/errors.js'
-import {poll} from '../../lib/poll.js'
-import {keyOf} from '../../model/topology.js'
-import {filterByVhost, findIfVisible, listIfVisible, type Snapshot} from './snapshot.js'
+import * as federation from '../../client/api/federation.ts'
+import * as shovels from '../../client/api/shovels.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {ignoreError} from '../../lib/errors.ts'
+import {poll} from '../../lib/poll.ts'
+import {keyOf} from '../../model/topology.ts'
+import {filterByVhost, findIfVisible, listIfVisible, type Snapshot} from './snapshot.ts'
 
 type Links = Pick<Snapshot, 'shovels' | 'links' | 'hidden'>
 

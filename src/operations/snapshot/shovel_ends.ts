@@ -1,13 +1,13 @@
-import * as exchanges from '../../client/api/exchanges/index.js'
-import * as queues from '../../client/api/queues/index.js'
-import {assertNotHidden, exists as vhostExists} from '../../client/api/vhosts/access.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {InvalidName, isNoPermission} from '../../lib/errors.js'
-import {isObject} from '../../lib/json.js'
-import {mapConcurrently} from '../../lib/parallel.js'
-import {keyOf} from '../../model/topology.js'
-import {toEnd} from '../state/shovels.js'
-import type {MissingEnd, ShovelSnapshot, Snapshot} from './snapshot.js'
+import * as exchanges from '../../client/api/exchanges/index.ts'
+import * as queues from '../../client/api/queues/index.ts'
+import {assertNotHidden, exists as vhostExists} from '../../client/api/vhosts/access.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {InvalidName, isNoPermission} from '../../lib/errors.ts'
+import {isObject} from '../../lib/json.ts'
+import {mapConcurrently} from '../../lib/parallel.ts'
+import {keyOf} from '../../model/topology.ts'
+import {toEnd} from '../state/shovels.ts'
+import type {MissingEnd, ShovelSnapshot, Snapshot} from './snapshot.ts'
 
 const sides = ['src', 'dest'] as const
 

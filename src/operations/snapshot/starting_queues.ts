@@ -1,10 +1,10 @@
-import type {HttpClient} from '../../client/http/client.js'
-import {clock} from '../../lib/clock.js'
-import {ignoreError, ToolError} from '../../lib/errors.js'
-import {poll} from '../../lib/poll.js'
-import {hasNoReplica, replicaStartMs} from '../../model/queue_counts.js'
-import {keyOf} from '../../model/topology.js'
-import type {QueueSnapshot} from './history.js'
+import type {HttpClient} from '../../client/http/client.ts'
+import {clock} from '../../lib/clock.ts'
+import {ignoreError, ToolError} from '../../lib/errors.ts'
+import {poll} from '../../lib/poll.ts'
+import {hasNoReplica, replicaStartMs} from '../../model/queue_counts.ts'
+import {keyOf} from '../../model/topology.ts'
+import type {QueueSnapshot} from './history.ts'
 
 /**
  * Lists queues, and rechecks those without a running replica for up to two seconds, as the timeout allows. A healthy

@@ -1,10 +1,10 @@
-import {listBySource} from '../../client/api/bindings/index.js'
-import {listNamedVhosts} from '../../client/api/lookup.js'
-import * as vhosts from '../../client/api/vhosts/index.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {mapConcurrently} from '../../lib/parallel.js'
-import {traceExchange} from '../messages/trace/sources.js'
-import {findIfVisible} from './snapshot.js'
+import {listBySource} from '../../client/api/bindings/index.ts'
+import {listNamedVhosts} from '../../client/api/lookup.ts'
+import * as vhosts from '../../client/api/vhosts/index.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {mapConcurrently} from '../../lib/parallel.ts'
+import {traceExchange} from '../messages/trace/sources.ts'
+import {findIfVisible} from './snapshot.ts'
 
 /**
  * Lists the virtual hosts in which the serving node traces messages for nobody: `GET /api/vhosts[/{vhost}]`, and the

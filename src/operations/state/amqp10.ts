@@ -1,11 +1,11 @@
-import {isAmqp10Client, listRemaining} from '../../client/api/connections/index.js'
-import {type Consumer, listHidden} from '../../client/api/consumers.js'
-import * as session from '../../client/api/session/index.js'
-import {hasStatistics} from '../../client/api/statistics.js'
-import {clusterSupports, nodeSupports} from '../../client/api/versions.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {HttpError, ignoreError, StatisticsDisabled, ToolError} from '../../lib/errors.js'
-import type {ResourceRef} from './counts.js'
+import {isAmqp10Client, listRemaining} from '../../client/api/connections/index.ts'
+import {type Consumer, listHidden} from '../../client/api/consumers.ts'
+import * as session from '../../client/api/session/index.ts'
+import {hasStatistics} from '../../client/api/statistics.ts'
+import {clusterSupports, nodeSupports} from '../../client/api/versions.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {HttpError, ignoreError, StatisticsDisabled, ToolError} from '../../lib/errors.ts'
+import type {ResourceRef} from './counts.ts'
 
 // A queue does not report the protocol of its messages, and a peek returns them converted. So the only sign of AMQP 1.0
 // messages is a connected client.

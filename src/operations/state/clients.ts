@@ -1,26 +1,26 @@
-import type {Channel} from '../../client/api/channels.js'
-import * as channels from '../../client/api/channels.js'
+import type {Channel} from '../../client/api/channels.ts'
+import * as channels from '../../client/api/channels.ts'
 import {
   type Connection,
   clientNameFields,
   getClientName,
   isAmqp10Client,
   listAllProtocols,
-} from '../../client/api/connections/index.js'
-import {listConsumedQueues} from '../../client/api/connections/sessions.js'
-import * as consumers from '../../client/api/consumers.js'
-import {isTemporaryUser} from '../../client/api/permissions/marker.js'
-import * as queues from '../../client/api/queues/index.js'
-import {getStatistics} from '../../client/api/queues/statistics.js'
-import {ignoreNotFound} from '../../client/broker_errors.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {groupBy} from '../../lib/collections.js'
-import {mapConcurrently} from '../../lib/parallel.js'
-import type {ClientApplication} from '../../model/application.js'
-import {supports} from '../../model/capabilities.js'
-import {countPolls, findPollingChannels, pollFields} from '../../model/polling.js'
-import {migrationPrefix} from '../temporary.js'
-import type {ResourceRef} from './counts.js'
+} from '../../client/api/connections/index.ts'
+import {listConsumedQueues} from '../../client/api/connections/sessions.ts'
+import * as consumers from '../../client/api/consumers.ts'
+import {isTemporaryUser} from '../../client/api/permissions/marker.ts'
+import * as queues from '../../client/api/queues/index.ts'
+import {getStatistics} from '../../client/api/queues/statistics.ts'
+import {ignoreNotFound} from '../../client/broker_errors.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {groupBy} from '../../lib/collections.ts'
+import {mapConcurrently} from '../../lib/parallel.ts'
+import type {ClientApplication} from '../../model/application.ts'
+import {supports} from '../../model/capabilities.ts'
+import {countPolls, findPollingChannels, pollFields} from '../../model/polling.ts'
+import {migrationPrefix} from '../temporary.ts'
+import type {ResourceRef} from './counts.ts'
 
 /** A client that consumes from a queue, or may poll it or publish to it. */
 export interface QueueClient {

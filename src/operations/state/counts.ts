@@ -1,18 +1,18 @@
-import * as messages from '../../client/api/messages/index.js'
-import * as environment from '../../client/api/nodes/environment.js'
-import * as queues from '../../client/api/queues/index.js'
-import {maxNamedObjects} from '../../client/api/queues/single.js'
-import {hasStatistics} from '../../client/api/statistics.js'
-import {assertSupported, countNodes} from '../../client/api/versions.js'
-import {statisticsDelayMs} from '../../client/data_sources.js'
-import {cachePerClient} from '../../client/http/cache.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {clock} from '../../lib/clock.js'
-import {groupBy} from '../../lib/collections.js'
-import {InvalidName, ignoreError, ToolError, UnsupportedFeature} from '../../lib/errors.js'
-import {mapConcurrently} from '../../lib/parallel.js'
-import {poll} from '../../lib/poll.js'
-import {countsFromStatistics, type Queue} from '../../model/queue.js'
+import * as messages from '../../client/api/messages/index.ts'
+import * as environment from '../../client/api/nodes/environment.ts'
+import * as queues from '../../client/api/queues/index.ts'
+import {maxNamedObjects} from '../../client/api/queues/single.ts'
+import {hasStatistics} from '../../client/api/statistics.ts'
+import {assertSupported, countNodes} from '../../client/api/versions.ts'
+import {statisticsDelayMs} from '../../client/data_sources.ts'
+import {cachePerClient} from '../../client/http/cache.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {clock} from '../../lib/clock.ts'
+import {groupBy} from '../../lib/collections.ts'
+import {InvalidName, ignoreError, ToolError, UnsupportedFeature} from '../../lib/errors.ts'
+import {mapConcurrently} from '../../lib/parallel.ts'
+import {poll} from '../../lib/poll.ts'
+import {countsFromStatistics, type Queue} from '../../model/queue.ts'
 import {
   availabilityFields,
   type Count,
@@ -20,8 +20,8 @@ import {
   isAvailable,
   QueueUnavailable,
   totalFields,
-} from '../../model/queue_counts.js'
-import type {Volume} from '../../model/vhost_state.js'
+} from '../../model/queue_counts.ts'
+import type {Volume} from '../../model/vhost_state.ts'
 
 /** Identifies a queue, an exchange or a shovel. */
 export interface ResourceRef {

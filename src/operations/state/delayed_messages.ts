@@ -1,10 +1,10 @@
-import * as queues from '../../client/api/queues/index.js'
-import * as versions from '../../client/api/versions.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {pluralize} from '../../lib/text.js'
-import {supports} from '../../model/capabilities.js'
-import {fetchFreshDepth, type QueueDepth, type ResourceRef} from './counts.js'
-import {loadVhost} from './load.js'
+import * as queues from '../../client/api/queues/index.ts'
+import * as versions from '../../client/api/versions.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {pluralize} from '../../lib/text.ts'
+import {supports} from '../../model/capabilities.ts'
+import {fetchFreshDepth, type QueueDepth, type ResourceRef} from './counts.ts'
+import {loadVhost} from './load.ts'
 
 /** Delayed messages and unconfirmed dead letters are neither ready nor unacknowledged, so no fetch or shovel sees them. */
 export const countWithheld = (depth: QueueDepth): number =>

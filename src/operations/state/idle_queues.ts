@@ -1,16 +1,16 @@
 // A quorum queue refreshes its counts once per tick, and the broker cannot delete one conditionally. However, every publish,
 // get, acknowledgement, new consumer and policy extends its Raft log. A count is therefore exact if the log has stood still
 // from one tick before it was read until it is used (seen on 3.13.7, 4.2.5 and 4.3.6).
-import * as queues from '../../client/api/queues/index.js'
-import {findLogPosition} from '../../client/api/queues/quorum_status.js'
-import {QueueNotFound} from '../../client/broker_errors.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {writeIf} from '../../client/http/revalidation.js'
-import {clock} from '../../lib/clock.js'
-import {maxOf} from '../../lib/numbers.js'
-import {mapConcurrently} from '../../lib/parallel.js'
-import {keyOf} from '../../model/topology.js'
-import {awaitQuorumTick, type ResourceRef} from './counts.js'
+import * as queues from '../../client/api/queues/index.ts'
+import {findLogPosition} from '../../client/api/queues/quorum_status.ts'
+import {QueueNotFound} from '../../client/broker_errors.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {writeIf} from '../../client/http/revalidation.ts'
+import {clock} from '../../lib/clock.ts'
+import {maxOf} from '../../lib/numbers.ts'
+import {mapConcurrently} from '../../lib/parallel.ts'
+import {keyOf} from '../../model/topology.ts'
+import {awaitQuorumTick, type ResourceRef} from './counts.ts'
 
 /** A period in which the Raft log of a quorum queue has not changed. */
 export interface IdlePeriod {

@@ -1,10 +1,10 @@
-import {hasNeverHadLeader} from '../../client/api/queues/quorum_status.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {ignoreError, ToolError} from '../../lib/errors.js'
-import {mapConcurrently} from '../../lib/parallel.js'
-import {poll} from '../../lib/poll.js'
-import {replicaStartMs} from '../../model/queue_counts.js'
-import type {ResourceRef} from './counts.js'
+import {hasNeverHadLeader} from '../../client/api/queues/quorum_status.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {ignoreError, ToolError} from '../../lib/errors.ts'
+import {mapConcurrently} from '../../lib/parallel.ts'
+import {poll} from '../../lib/poll.ts'
+import {replicaStartMs} from '../../model/queue_counts.ts'
+import type {ResourceRef} from './counts.ts'
 
 /** How long to wait for the Raft status of a queue. A running replica reports it at once. */
 const responseTimeoutMs = 2000

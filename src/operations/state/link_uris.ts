@@ -1,6 +1,6 @@
-import {listUris, parseUri} from '../../lib/amqp_uri.js'
-import {ToolError} from '../../lib/errors.js'
-import {isObject, type Json, type JsonObject} from '../../lib/json.js'
+import {listUris, parseUri} from '../../lib/amqp_uri.ts'
+import {ToolError} from '../../lib/errors.ts'
+import {isObject, type Json, type JsonObject} from '../../lib/json.ts'
 
 const isLink = ({component}: JsonObject) => /^(?:shovel$|federation-)/.test(String(component))
 

@@ -1,10 +1,10 @@
-import {findListeners} from '../../client/api/cluster.js'
-import {toLocalUri} from '../../client/api/shovels.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {isLoopback} from '../../client/http/options.js'
-import {listUris, parseUri} from '../../lib/amqp_uri.js'
-import {mapValues} from '../../lib/collections.js'
-import {isObject, type Json} from '../../lib/json.js'
+import {findListeners} from '../../client/api/cluster.ts'
+import {toLocalUri} from '../../client/api/shovels.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {isLoopback} from '../../client/http/options.ts'
+import {listUris, parseUri} from '../../lib/amqp_uri.ts'
+import {mapValues} from '../../lib/collections.ts'
+import {isObject, type Json} from '../../lib/json.ts'
 
 const defaultPorts = {amqp: 5672, amqps: 5671}
 

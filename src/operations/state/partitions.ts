@@ -1,9 +1,9 @@
-import {usesMnesia} from '../../client/api/features.js'
-import * as nodes from '../../client/api/nodes/index.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {isPartialFailure, NothingChanged, ToolError} from '../../lib/errors.js'
-import {mapConcurrently} from '../../lib/parallel.js'
-import {formatList} from '../../lib/text.js'
+import {usesMnesia} from '../../client/api/features.ts'
+import * as nodes from '../../client/api/nodes/index.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {isPartialFailure, NothingChanged, ToolError} from '../../lib/errors.ts'
+import {mapConcurrently} from '../../lib/parallel.ts'
+import {formatList} from '../../lib/text.ts'
 
 /**
  * The two sides of a cluster whose metadata store is Mnesia, as the serving node sees them. Each side of a network

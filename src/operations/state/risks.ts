@@ -1,22 +1,22 @@
-import {listAttached} from '../../client/api/bindings/index.js'
-import {fetchRouting} from '../../client/api/bindings/topology.js'
-import * as consumers from '../../client/api/consumers.js'
-import * as parameters from '../../client/api/parameters.js'
-import {listUnavailable} from '../../client/api/queues/unavailable.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {clock} from '../../lib/clock.js'
-import {groupBy} from '../../lib/collections.js'
-import {ToolError} from '../../lib/errors.js'
-import type {JsonObject} from '../../lib/json.js'
-import {maxOf} from '../../lib/numbers.js'
-import {type Count, countOf, describeOutage, isAvailable, sumOf} from '../../model/queue_counts.js'
-import type {Retention} from '../../model/retention.js'
-import {type Expiry, findArrivalRisks, type Incoming, leavesAmpleRoom} from '../../model/risks/arrivals.js'
-import {dependsOnBacklog} from '../../model/risks/exemptions.js'
-import type {Risk} from '../../model/risks/risk.js'
-import {deletesBuffer, findLinkRisks} from '../../model/risks/routes.js'
-import {keyOf} from '../../model/topology.js'
-import {emptyVolume, type QueueRecord, sumVolumes, type VhostState} from '../../model/vhost_state.js'
+import {listAttached} from '../../client/api/bindings/index.ts'
+import {fetchRouting} from '../../client/api/bindings/topology.ts'
+import * as consumers from '../../client/api/consumers.ts'
+import * as parameters from '../../client/api/parameters.ts'
+import {listUnavailable} from '../../client/api/queues/unavailable.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {clock} from '../../lib/clock.ts'
+import {groupBy} from '../../lib/collections.ts'
+import {ToolError} from '../../lib/errors.ts'
+import type {JsonObject} from '../../lib/json.ts'
+import {maxOf} from '../../lib/numbers.ts'
+import {type Count, countOf, describeOutage, isAvailable, sumOf} from '../../model/queue_counts.ts'
+import type {Retention} from '../../model/retention.ts'
+import {type Expiry, findArrivalRisks, type Incoming, leavesAmpleRoom} from '../../model/risks/arrivals.ts'
+import {dependsOnBacklog} from '../../model/risks/exemptions.ts'
+import type {Risk} from '../../model/risks/risk.ts'
+import {deletesBuffer, findLinkRisks} from '../../model/risks/routes.ts'
+import {keyOf} from '../../model/topology.ts'
+import {emptyVolume, type QueueRecord, sumVolumes, type VhostState} from '../../model/vhost_state.ts'
 import {
   fetchFreshDepth,
   fetchMessageBytes,
@@ -25,9 +25,9 @@ import {
   quorumRefreshMs,
   type ResourceRef,
   type VolumeRequest,
-} from './counts.js'
-import {type IdlePeriod, type IdlePeriods, observeQueues} from './idle_queues.js'
-import {loadVhost} from './load.js'
+} from './counts.ts'
+import {type IdlePeriod, type IdlePeriods, observeQueues} from './idle_queues.ts'
+import {loadVhost} from './load.ts'
 
 const fullQueueCauses: readonly Risk['cause'][] = ['displacement', 'rejection', 'flooding']
 

@@ -1,12 +1,12 @@
-import {parseUri} from '../../lib/amqp_uri.js'
-import {isObject, type Json} from '../../lib/json.js'
-import {type Messages, toBoundMessages} from '../../model/binding_match.js'
-import {findArrivalRisks} from '../../model/risks/arrivals.js'
-import {isExempt} from '../../model/risks/exemptions.js'
-import {type Risk, toRisk} from '../../model/risks/risk.js'
-import {findLostRoute, toOutlet} from '../../model/risks/routes.js'
-import {unknownVolume, type VhostState} from '../../model/vhost_state.js'
-import type {Needs} from './load.js'
+import {parseUri} from '../../lib/amqp_uri.ts'
+import {isObject, type Json} from '../../lib/json.ts'
+import {type Messages, toBoundMessages} from '../../model/binding_match.ts'
+import {findArrivalRisks} from '../../model/risks/arrivals.ts'
+import {isExempt} from '../../model/risks/exemptions.ts'
+import {type Risk, toRisk} from '../../model/risks/risk.ts'
+import {findLostRoute, toOutlet} from '../../model/risks/routes.ts'
+import {unknownVolume, type VhostState} from '../../model/vhost_state.ts'
+import type {Needs} from './load.ts'
 
 /** The runtime parameter of a dynamic shovel. */
 type Shovel = {vhost?: Json; name?: Json; value?: Json}

@@ -1,9 +1,9 @@
-import {isTiedToClient} from '../../client/api/queues/request.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {mapConcurrently} from '../../lib/parallel.js'
-import {countOf} from '../../model/queue_counts.js'
-import type {QueueRecord} from '../../model/vhost_state.js'
-import {findOwnerConnection, listConnections} from './clients.js'
+import {isTiedToClient} from '../../client/api/queues/request.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {mapConcurrently} from '../../lib/parallel.ts'
+import {countOf} from '../../model/queue_counts.ts'
+import type {QueueRecord} from '../../model/vhost_state.ts'
+import {findOwnerConnection, listConnections} from './clients.ts'
 
 /** Nearly every AMQP application has a temporary queue, as for replies, so one of those counts only with messages. */
 export const isTemporarySubscription = (queue: QueueRecord): boolean =>

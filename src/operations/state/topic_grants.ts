@@ -1,13 +1,13 @@
-import * as exchanges from '../../client/api/exchanges/index.js'
-import {usesMnesia} from '../../client/api/features.js'
-import {findOrList} from '../../client/api/lookup.js'
-import * as permissions from '../../client/api/permissions/index.js'
-import {canKeepTopicGrants} from '../../client/api/permissions/topic_retention.js'
-import * as session from '../../client/api/session/index.js'
-import type {HttpClient} from '../../client/http/client.js'
-import {toBindingKey} from '../../model/routing.js'
-import type {Binding, Exchange} from '../../model/topology.js'
-import {loadVhost} from './load.js'
+import * as exchanges from '../../client/api/exchanges/index.ts'
+import {usesMnesia} from '../../client/api/features.ts'
+import {findOrList} from '../../client/api/lookup.ts'
+import * as permissions from '../../client/api/permissions/index.ts'
+import {canKeepTopicGrants} from '../../client/api/permissions/topic_retention.ts'
+import * as session from '../../client/api/session/index.ts'
+import type {HttpClient} from '../../client/http/client.ts'
+import {toBindingKey} from '../../model/routing.ts'
+import type {Binding, Exchange} from '../../model/topology.ts'
+import {loadVhost} from './load.ts'
 
 export interface TopicGrantLoss {
   /** The exchanges to pass to `keepTopicGrants`. */

@@ -1,5 +1,5 @@
-import {getItems, mapItems, vhostCategories} from '../../client/api/definitions/items.js'
-import type {JsonObject} from '../../lib/json.js'
+import {getItems, mapItems, vhostCategories} from '../../client/api/definitions/items.ts'
+import type {JsonObject} from '../../lib/json.ts'
 
 /**
  * Renames the only virtual host of an export to `vhost`, and keeps its old name in `original_vhost_name`, as RabbitMQ does.

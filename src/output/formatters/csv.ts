@@ -1,7 +1,7 @@
-import {getPairs, isList, isNumber, type Row, type Term} from '../../lib/erlang/term.js'
-import {formatCell} from '../cell.js'
-import {escapeLineForTerminal} from '../terminal.js'
-import type {FormatOptions} from './formatter.js'
+import {getPairs, isList, isNumber, type Row, type Term} from '../../lib/erlang/term.ts'
+import {formatCell} from '../cell.ts'
+import {escapeLineForTerminal} from '../terminal.ts'
+import type {FormatOptions} from './formatter.ts'
 
 /**
  * Formats a single row. Like rabbitmqctl, it ends lines with CRLF, quotes only where necessary and appends a newline.

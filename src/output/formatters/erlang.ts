@@ -1,7 +1,7 @@
-import {prettyPrint} from '../../lib/erlang/print.js'
-import {type Row, rowToTerm, type Term} from '../../lib/erlang/term.js'
-import {escapeForTerminal} from '../terminal.js'
-import type {FormatOptions} from './formatter.js'
+import {prettyPrint} from '../../lib/erlang/print.ts'
+import {type Row, rowToTerm, type Term} from '../../lib/erlang/term.ts'
+import {escapeForTerminal} from '../terminal.ts'
+import type {FormatOptions} from './formatter.ts'
 
 export function formatValue(term: Term, {terminal}: FormatOptions): string {
   const text = `${prettyPrint(term)}\n`

@@ -1,5 +1,5 @@
-import type {Row, Term} from '../../lib/erlang/term.js'
-import type {Columns} from '../columns.js'
+import type {Row, Term} from '../../lib/erlang/term.ts'
+import type {Columns} from '../columns.ts'
 
 /** The position of a batch of rows in a list that is printed in several parts. */
 export interface ListPart {

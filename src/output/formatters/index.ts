@@ -1,16 +1,16 @@
-import type {Formatter} from './formatter.js'
+import type {Formatter} from './formatter.ts'
 
 const loaders = {
-  table: () => import('./table.js'),
-  aligned: () => import('./aligned.js'),
-  pretty_table: () => import('./pretty_table.js'),
-  json: () => import('./json.js'),
-  json_stream: () => import('./json_stream.js'),
-  csv: () => import('./csv.js'),
-  erlang: () => import('./erlang.js'),
-  string: () => import('./string.js'),
-  yaml: () => import('./yaml.js'),
-  markdown: () => import('./markdown.js'),
+  table: () => import('./table.ts'),
+  aligned: () => import('./aligned.ts'),
+  pretty_table: () => import('./pretty_table.ts'),
+  json: () => import('./json.ts'),
+  json_stream: () => import('./json_stream.ts'),
+  csv: () => import('./csv.ts'),
+  erlang: () => import('./erlang.ts'),
+  string: () => import('./string.ts'),
+  yaml: () => import('./yaml.ts'),
+  markdown: () => import('./markdown.ts'),
 } satisfies Record<string, () => Promise<Formatter>>
 
 export type FormatterName = keyof typeof loaders

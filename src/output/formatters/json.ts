@@ -1,6 +1,6 @@
-import {type Row, type Term, TermMap} from '../../lib/erlang/term.js'
-import {formatJson, formatJsonRow} from '../json_text.js'
-import type {FormatOptions} from './formatter.js'
+import {type Row, type Term, TermMap} from '../../lib/erlang/term.ts'
+import {formatJson, formatJsonRow} from '../json_text.ts'
+import type {FormatOptions} from './formatter.ts'
 
 /** Formats one result as JSON. As in rabbitmqctl, an empty top-level map becomes an empty array. */
 export function formatValue(term: Term, options: FormatOptions): string {

@@ -1,7 +1,7 @@
-import type {Row, Term} from '../../lib/erlang/term.js'
-import {formatJsonRow} from '../json_text.js'
-import type {FormatOptions} from './formatter.js'
-import {formatValue as formatJsonValue} from './json.js'
+import type {Row, Term} from '../../lib/erlang/term.ts'
+import {formatJsonRow} from '../json_text.ts'
+import type {FormatOptions} from './formatter.ts'
+import {formatValue as formatJsonValue} from './json.ts'
 
 /** Formats one result as a line of JSON. Unlike rmqctl, rabbitmqctl fails for a string that is not empty. */
 export const formatValue = (term: Term, options: FormatOptions) => (term === '' ? '\n' : formatJsonValue(term, options))

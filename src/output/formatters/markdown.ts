@@ -1,7 +1,7 @@
-import {getPairs, isList, type Row, type Term} from '../../lib/erlang/term.js'
-import {maxOf} from '../../lib/numbers.js'
-import {formatCell} from '../cell.js'
-import {escapeLineForTerminal} from '../terminal.js'
+import {getPairs, isList, type Row, type Term} from '../../lib/erlang/term.ts'
+import {maxOf} from '../../lib/numbers.ts'
+import {formatCell} from '../cell.ts'
+import {escapeLineForTerminal} from '../terminal.ts'
 
 /** Formats a map or pairs as a one-row table, multiline text as a code block, and other terms as a paragraph. */
 export function formatValue(term: Term): string {

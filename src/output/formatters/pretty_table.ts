@@ -1,9 +1,9 @@
-import {prettyPrint} from '../../lib/erlang/print.js'
-import {atomName, Float, isFloat, isList, type Row, type Term} from '../../lib/erlang/term.js'
-import {drawBoxTable} from '../box.js'
-import {applyStyle} from '../colors.js'
-import {escapeForTerminal, escapeLineForTerminal} from '../terminal.js'
-import type {FormatOptions} from './formatter.js'
+import {prettyPrint} from '../../lib/erlang/print.ts'
+import {atomName, Float, isFloat, isList, type Row, type Term} from '../../lib/erlang/term.ts'
+import {drawBoxTable} from '../box.ts'
+import {applyStyle} from '../colors.ts'
+import {escapeForTerminal, escapeLineForTerminal} from '../terminal.ts'
+import type {FormatOptions} from './formatter.ts'
 
 /** Draws a box titled `Output` around a string, or around a term in Erlang syntax. */
 export function formatValue(term: Term, options: FormatOptions): string {

@@ -1,8 +1,8 @@
-import {inspect} from '../../lib/erlang/inspect.js'
-import {formatNumberTerm} from '../../lib/erlang/print.js'
-import {atomName, isInteger, isList, isNumber, type Row, rowToTerm, type Term} from '../../lib/erlang/term.js'
-import {escapeForTerminal, escapeLineForTerminal} from '../terminal.js'
-import type {FormatOptions} from './formatter.js'
+import {inspect} from '../../lib/erlang/inspect.ts'
+import {formatNumberTerm} from '../../lib/erlang/print.ts'
+import {atomName, isInteger, isList, isNumber, type Row, rowToTerm, type Term} from '../../lib/erlang/term.ts'
+import {escapeForTerminal, escapeLineForTerminal} from '../terminal.ts'
+import type {FormatOptions} from './formatter.ts'
 
 export function formatValue(term: Term, {terminal}: FormatOptions): string {
   const text = toText(term)

@@ -1,8 +1,8 @@
-import {inspect} from '../../lib/erlang/inspect.js'
-import {getPairs, type Row, type Term} from '../../lib/erlang/term.js'
-import {formatCell} from '../cell.js'
-import {escapeForTerminal, escapeLineForTerminal} from '../terminal.js'
-import type {FormatOptions} from './formatter.js'
+import {inspect} from '../../lib/erlang/inspect.ts'
+import {getPairs, type Row, type Term} from '../../lib/erlang/term.ts'
+import {formatCell} from '../cell.ts'
+import {escapeForTerminal, escapeLineForTerminal} from '../terminal.ts'
+import type {FormatOptions} from './formatter.ts'
 
 /** Formats a map or a list of pairs as one row, a string unchanged, and other terms in Elixir syntax. */
 export function formatValue(term: Term, options: FormatOptions): string {

@@ -1,8 +1,8 @@
 import {Document, type Node, Pair, Scalar, YAMLMap, YAMLSeq} from 'yaml'
-import {atomName, Bytes, Float, isList, isNumber, type Row, type Term, Tuple} from '../../lib/erlang/term.js'
-import {toObjectEntries} from '../json_text.js'
-import {escapeControlCharacters} from '../terminal.js'
-import type {FormatOptions} from './formatter.js'
+import {atomName, Bytes, Float, isList, isNumber, type Row, type Term, Tuple} from '../../lib/erlang/term.ts'
+import {toObjectEntries} from '../json_text.ts'
+import {escapeControlCharacters} from '../terminal.ts'
+import type {FormatOptions} from './formatter.ts'
 
 /** Formats one result as YAML, with the same values as the JSON formatter. */
 export const formatValue = (term: Term, options: FormatOptions) =>

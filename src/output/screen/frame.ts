@@ -1,5 +1,5 @@
-import type {Output} from '../io.js'
-import {renderLine, type ScreenLine} from './lines.js'
+import type {Output} from '../io.ts'
+import {renderLine, type ScreenLine} from './lines.ts'
 
 export interface ScreenSize {
   columns: number

@@ -1,7 +1,7 @@
-import type {TextStyle} from '../colors.js'
-import {applyStyle} from '../colors.js'
-import {escapeLineForTerminal} from '../terminal.js'
-import {measureWidth, truncateEnd} from '../width.js'
+import type {TextStyle} from '../colors.ts'
+import {applyStyle} from '../colors.ts'
+import {escapeLineForTerminal} from '../terminal.ts'
+import {measureWidth, truncateEnd} from '../width.ts'
 
 /** A part of a line. Its text may come from the broker, and is escaped when rendered. */
 export type TextSpan = string | {text: string; style?: TextStyle | undefined}

@@ -1,12 +1,12 @@
-import {clock} from '../../lib/clock.js'
-import {LoginRefused, ToolError} from '../../lib/errors.js'
-import {formatTime} from '../../lib/numbers.js'
-import {pluralize} from '../../lib/text.js'
-import {Capture} from '../capture.js'
-import type {Context} from '../context.js'
-import type {Io, LiveView} from '../io.js'
-import {getScreenSize} from './frame.js'
-import {renderLine, type ScreenLine, type TextSpan} from './lines.js'
+import {clock} from '../../lib/clock.ts'
+import {LoginRefused, ToolError} from '../../lib/errors.ts'
+import {formatTime} from '../../lib/numbers.ts'
+import {pluralize} from '../../lib/text.ts'
+import {Capture} from '../capture.ts'
+import type {Context} from '../context.ts'
+import type {Io, LiveView} from '../io.ts'
+import {getScreenSize} from './frame.ts'
+import {renderLine, type ScreenLine, type TextSpan} from './lines.ts'
 
 /**
  * Implements --watch: runs `task` repeatedly and prints its output. On a terminal, each output replaces the previous

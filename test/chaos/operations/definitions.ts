@@ -1,8 +1,8 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
-import type {Round} from '../round.js'
-import {bind, type Definitions, defineQueue} from '../topology.js'
-import {atWrite} from '../trigger.js'
+import type {Round} from '../round.ts'
+import {bind, type Definitions, defineQueue} from '../topology.ts'
+import {atWrite} from '../trigger.ts'
 
 /** Writes a definitions file for the tested virtual host, and returns its path. */
 function writeDefinitions(

@@ -1,9 +1,9 @@
-import type {OperationName} from '../plan.js'
-import type {Round} from '../round.js'
-import {applyPrune, applyReplace, convertQueues} from './definitions.js'
-import {moveMessages, requeueMessages} from './messages.js'
-import {migrate} from './migrate.js'
-import {rollingRestart} from './rolling_restart.js'
+import type {OperationName} from '../plan.ts'
+import type {Round} from '../round.ts'
+import {applyPrune, applyReplace, convertQueues} from './definitions.ts'
+import {moveMessages, requeueMessages} from './messages.ts'
+import {migrate} from './migrate.ts'
+import {rollingRestart} from './rolling_restart.ts'
 
 /** Each operation deploys the topology, starts the clients, and runs one command under the fault. */
 export const operations: Record<OperationName, (round: Round) => Promise<void>> = {

@@ -1,8 +1,8 @@
 import amqp from 'amqplib'
-import type {Round, Step} from '../round.js'
-import type {Definitions} from '../topology.js'
-import {atWrite} from '../trigger.js'
-import {waitFor} from '../wait.js'
+import type {Round, Step} from '../round.ts'
+import type {Definitions} from '../topology.ts'
+import {atWrite} from '../trigger.ts'
+import {waitFor} from '../wait.ts'
 
 /**
  * Returns the checks of a move. They consume the destinations, because only that shows which messages are there.

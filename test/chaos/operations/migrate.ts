@@ -1,12 +1,12 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
-import type {Broker} from '../../helpers/broker/index.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import type {Round, Step} from '../round.js'
-import type {Definitions} from '../topology.js'
-import {atWrite} from '../trigger.js'
-import {waitFor} from '../wait.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import type {Round, Step} from '../round.ts'
+import type {Definitions} from '../topology.ts'
+import {atWrite} from '../trigger.ts'
+import {waitFor} from '../wait.ts'
 
 /** A quorum queue reports its counts every five seconds, and the statistics take as long again. */
 const statisticsDelayMs = 11_000

@@ -1,5 +1,5 @@
-import {findRunningPid} from '../../helpers/live/node_control.js'
-import type {Round} from '../round.js'
+import {findRunningPid} from '../../helpers/live/node_control.ts'
+import type {Round} from '../round.ts'
 
 /** A fault strikes at one of this many requests after the start of the run, or after the start of a restart. */
 const requestsPerNode = 60

@@ -1,7 +1,7 @@
 import {afterAll, afterEach, beforeAll, describe, expect, inject, it, onTestFinished} from 'vitest'
 
-import {RestartFixture} from '../../helpers/live/restart_fixture.js'
-import {ReverseProxies} from '../../helpers/reverse_proxies.js'
+import {RestartFixture} from '../../helpers/live/restart_fixture.ts'
+import {ReverseProxies} from '../../helpers/reverse_proxies.ts'
 
 describe('rolling_restart through one URL', {timeout: 900_000}, () => {
   let fixture: RestartFixture

@@ -4,9 +4,9 @@ import {join} from 'node:path'
 
 import {afterAll, afterEach, beforeAll, describe, expect, inject, it, onTestFinished, vi} from 'vitest'
 
-import type {Broker} from '../../helpers/broker/index.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {RestartFixture, restartPollOptions} from '../../helpers/live/restart_fixture.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {RestartFixture, restartPollOptions} from '../../helpers/live/restart_fixture.ts'
 
 // The tests are attempts at one rolling restart, so each needs those before it.
 describe('a rolling restart that fails repeatedly', {timeout: 900_000}, () => {

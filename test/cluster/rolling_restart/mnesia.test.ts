@@ -1,10 +1,10 @@
 import {afterAll, afterEach, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import type {Broker} from '../../helpers/broker/index.js'
-import {runCtl} from '../../helpers/live/nodes.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {RestartFixture, restartPollOptions} from '../../helpers/live/restart_fixture.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {runCtl} from '../../helpers/live/nodes.ts'
+import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {RestartFixture, restartPollOptions} from '../../helpers/live/restart_fixture.ts'
 
 const ids = Array.from({length: 1000}, (_, id) => `${id}`)
 

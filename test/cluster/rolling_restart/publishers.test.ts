@@ -1,6 +1,6 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {RestartFixture, restartPollOptions} from '../../helpers/live/restart_fixture.js'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {RestartFixture, restartPollOptions} from '../../helpers/live/restart_fixture.ts'
 
 describe('rolling_restart before 3.13', {timeout: 900_000}, () => {
   let fixture: RestartFixture

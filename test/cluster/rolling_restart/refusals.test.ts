@@ -1,15 +1,15 @@
 import amqp from 'amqplib'
 import {afterAll, beforeAll, beforeEach, describe, expect, inject, it, onTestFinished} from 'vitest'
 
-import type {Broker} from '../../helpers/broker/index.js'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {runUntil} from '../../helpers/live/interruptions.js'
-import {findRunningPid} from '../../helpers/live/node_control.js'
-import {runCtl, takeDown} from '../../helpers/live/nodes.js'
-import {fillQueue} from '../../helpers/live/queue_messages.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {RestartFixture} from '../../helpers/live/restart_fixture.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {runUntil} from '../../helpers/live/interruptions.ts'
+import {findRunningPid} from '../../helpers/live/node_control.ts'
+import {runCtl, takeDown} from '../../helpers/live/nodes.ts'
+import {fillQueue} from '../../helpers/live/queue_messages.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {RestartFixture} from '../../helpers/live/restart_fixture.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 let fixture: RestartFixture
 let mq1: Broker

@@ -4,13 +4,13 @@ import {delimiter, join} from 'node:path'
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {type Broker, type Cluster, startCluster} from '../../helpers/broker/index.js'
-import {matchesVersion} from '../../helpers/broker/versions.js'
-import {NodeControl} from '../../helpers/live/node_control.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {Workload} from '../../helpers/live/workload.js'
-import {pages, parseCodeBlocks} from '../../helpers/pages.js'
-import {program} from '../../helpers/paths.js'
+import {type Broker, type Cluster, startCluster} from '../../helpers/broker/index.ts'
+import {matchesVersion} from '../../helpers/broker/versions.ts'
+import {NodeControl} from '../../helpers/live/node_control.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {Workload} from '../../helpers/live/workload.ts'
+import {pages, parseCodeBlocks} from '../../helpers/pages.ts'
+import {program} from '../../helpers/paths.ts'
 
 const [upgradeScript = '', exports = '', ...steps] = parseCodeBlocks(pages['docs/guides/upgrade.md'] ?? '')
   .filter(({language}) => language === 'bash')

@@ -1,6 +1,6 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
-import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {UpgradeFixture} from './upgrade_fixture.js'
+import {startNodes} from '../../helpers/live/dedicated_brokers.ts'
+import {UpgradeFixture} from './upgrade_fixture.ts'
 
 describe('check_upgrade for 3.13.7 with Khepri', {timeout: 300_000}, () => {
   let upgrade: UpgradeFixture

@@ -1,9 +1,9 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, it, onTestFinished} from 'vitest'
-import {callApi} from '../../helpers/broker/api.js'
-import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {listNames, UpgradeFixture} from './upgrade_fixture.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {startNodes} from '../../helpers/live/dedicated_brokers.ts'
+import {listNames, UpgradeFixture} from './upgrade_fixture.ts'
 
 const path = '/bindings/%2F/e/amq.topic/e/amq.fanout'
 const [accepted, rejected] = ['#.a#.##.#', '#.a.#.#']

@@ -1,12 +1,12 @@
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-import type {Broker} from '../../helpers/broker/index.js'
-import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
-import {createVhost} from '../../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
-import {ids, UpgradeFixture} from './upgrade_fixture.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {startNodes} from '../../helpers/live/dedicated_brokers.ts'
+import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.ts'
+import {createVhost} from '../../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
+import {ids, UpgradeFixture} from './upgrade_fixture.ts'
 
 // The tests are the steps of one upgrade, so each needs those before it.
 describe.runIf(isVersionAtLeast('4.4.1'))('three nodes from 4.2.5 to the latest release', {timeout: 600_000}, () => {

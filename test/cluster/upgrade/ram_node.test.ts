@@ -1,7 +1,7 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
-import type {Broker} from '../../helpers/broker/index.js'
-import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {listNames, UpgradeFixture} from './upgrade_fixture.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {startNodes} from '../../helpers/live/dedicated_brokers.ts'
+import {listNames, UpgradeFixture} from './upgrade_fixture.ts'
 
 // The failed boot damages the node, so this has a separate cluster. A new cluster of 4.2 would have no RAM nodes.
 describe('check_upgrade for a RAM node', {timeout: 600_000}, () => {

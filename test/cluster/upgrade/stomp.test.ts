@@ -1,10 +1,10 @@
 import {once} from 'node:events'
 import {connect} from 'node:net'
 import {describe, expect, it, onTestFinished} from 'vitest'
-import {findFreePorts} from '../../helpers/broker/ports.js'
-import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {killNode} from '../../helpers/live/nodes.js'
-import {listNames, UpgradeFixture} from './upgrade_fixture.js'
+import {findFreePorts} from '../../helpers/broker/ports.ts'
+import {startNodes} from '../../helpers/live/dedicated_brokers.ts'
+import {killNode} from '../../helpers/live/nodes.ts'
+import {listNames, UpgradeFixture} from './upgrade_fixture.ts'
 
 const permit = 'deprecated_features.permit.transient_nonexcl_queues = true'
 

@@ -1,9 +1,9 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
-import type {Broker} from '../../helpers/broker/index.js'
-import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.js'
-import {createVhost} from '../../helpers/live/requests.js'
-import {eventually, ids, listNames, UpgradeFixture} from './upgrade_fixture.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {startNodes} from '../../helpers/live/dedicated_brokers.ts'
+import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.ts'
+import {createVhost} from '../../helpers/live/requests.ts'
+import {eventually, ids, listNames, UpgradeFixture} from './upgrade_fixture.ts'
 
 const ttl = {'message-ttl': 86_400_000}
 

@@ -1,11 +1,11 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
-import {callApi} from '../../helpers/broker/api.js'
-import type {Broker} from '../../helpers/broker/index.js'
-import {openAmqp10, sendAmqp10} from '../../helpers/live/amqp10_client.js'
-import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {runCtl} from '../../helpers/live/nodes.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
-import {eventually, ids, UpgradeFixture} from './upgrade_fixture.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {openAmqp10, sendAmqp10} from '../../helpers/live/amqp10_client.ts'
+import {startNodes} from '../../helpers/live/dedicated_brokers.ts'
+import {runCtl} from '../../helpers/live/nodes.ts'
+import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.ts'
+import {eventually, ids, UpgradeFixture} from './upgrade_fixture.ts'
 
 // The tests are the steps of one upgrade, so each needs those before it. A new cluster of 4.2 would use Khepri already.
 describe('check_upgrade for two nodes, from 4.1.3 to 4.3', {timeout: 400_000}, () => {

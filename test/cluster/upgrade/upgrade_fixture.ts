@@ -3,14 +3,14 @@ import {appendFileSync, readFileSync, writeFileSync} from 'node:fs'
 import {delimiter, dirname, join} from 'node:path'
 import amqp, {type ChannelModel} from 'amqplib'
 import {expect, vi} from 'vitest'
-import {shellJoin} from '../../../src/lib/shell_quote.js'
-import {callApi} from '../../helpers/broker/api.js'
-import type {Broker, Cluster} from '../../helpers/broker/index.js'
-import {findProcesses} from '../../helpers/broker/processes.js'
-import type {BrokerVersion} from '../../helpers/broker/versions.js'
-import {clusterPollOptions, runCtl} from '../../helpers/live/nodes.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {shellJoin} from '../../../src/lib/shell_quote.ts'
+import {callApi} from '../../helpers/broker/api.ts'
+import type {Broker, Cluster} from '../../helpers/broker/index.ts'
+import {findProcesses} from '../../helpers/broker/processes.ts'
+import type {BrokerVersion} from '../../helpers/broker/versions.ts'
+import {clusterPollOptions, runCtl} from '../../helpers/live/nodes.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 export interface Finding {
   category: string
@@ -45,8 +45,10 @@ export class UpgradeFixture {
   #to = ''
   #prediction: Finding[] = []
   #connections: ChannelModel[] = []
+  readonly cluster: Cluster
 
-  constructor(readonly cluster: Cluster) {
+  constructor(cluster: Cluster) {
+    this.cluster = cluster
     this.node = cluster.nodes[0]
   }
 

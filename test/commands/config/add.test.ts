@@ -3,10 +3,10 @@ import {resolve} from 'node:path'
 import {fileURLToPath} from 'node:url'
 import {parse} from 'smol-toml'
 import {beforeEach, describe, expect, it} from 'vitest'
-import {dryRunMessage} from '../../helpers/base_commands.js'
+import {dryRunMessage} from '../../helpers/base_commands.ts'
 
-import {useConfigFile} from '../../helpers/config_file.js'
-import {withStreams} from '../../helpers/run.js'
+import {useConfigFile} from '../../helpers/config_file.ts'
+import {withStreams} from '../../helpers/run.ts'
 
 const config = useConfigFile()
 const program = fileURLToPath(new URL('../../../bin/run.cjs', import.meta.url))

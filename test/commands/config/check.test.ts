@@ -3,8 +3,8 @@ import {join} from 'node:path'
 
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {CertificateAuthority} from '../../helpers/certificates.js'
-import {useConfigFile} from '../../helpers/config_file.js'
+import {CertificateAuthority} from '../../helpers/certificates.ts'
+import {useConfigFile} from '../../helpers/config_file.ts'
 
 const config = useConfigFile()
 const ca = new CertificateAuthority()

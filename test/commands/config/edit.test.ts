@@ -1,7 +1,7 @@
 import {stringify} from 'smol-toml'
 import {describe, expect, it} from 'vitest'
 
-import {useConfigFile} from '../../helpers/config_file.js'
+import {useConfigFile} from '../../helpers/config_file.ts'
 
 const config = useConfigFile()
 const text = `# The brokers of the shop.

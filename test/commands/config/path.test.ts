@@ -2,7 +2,7 @@ import {join} from 'node:path'
 
 import {expect, it} from 'vitest'
 
-import {useConfigFile} from '../../helpers/config_file.js'
+import {useConfigFile} from '../../helpers/config_file.ts'
 
 const config = useConfigFile()
 

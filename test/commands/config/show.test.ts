@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {useConfigFile} from '../../helpers/config_file.js'
+import {useConfigFile} from '../../helpers/config_file.ts'
 
 const config = useConfigFile()
 

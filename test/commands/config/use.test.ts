@@ -3,7 +3,7 @@ import {join} from 'node:path'
 
 import {describe, expect, it} from 'vitest'
 
-import {useConfigFile} from '../../helpers/config_file.js'
+import {useConfigFile} from '../../helpers/config_file.ts'
 
 const config = useConfigFile()
 

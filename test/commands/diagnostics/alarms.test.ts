@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testNodeInfo} from '../../helpers/base_commands.js'
-import {management, mockOverview, notFound} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {testNodeInfo} from '../../helpers/base_commands.ts'
+import {management, mockOverview, notFound} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const argv = ['diagnostics', 'alarms']
 const banner = 'Asking node rabbit@one to report any known resource alarms ...'

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testHealthCheck, testMissingCheck, testOtherNode} from '../../helpers/base_commands.js'
-import {management, mockOverview} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {testHealthCheck, testMissingCheck, testOtherNode} from '../../helpers/base_commands.ts'
+import {management, mockOverview} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const argv = ['diagnostics', 'check_certificate_expiration']
 const get = (period = '4/weeks') => management().get(`/api/health/checks/certificate-expiration/${period}`)

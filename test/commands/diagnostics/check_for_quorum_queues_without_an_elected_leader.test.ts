@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {stringifySorted, testMissingCheck} from '../../helpers/base_commands.js'
-import {management, mockOverview, specialChars} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {stringifySorted, testMissingCheck} from '../../helpers/base_commands.ts'
+import {management, mockOverview, specialChars} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const args = ['diagnostics', 'check_for_quorum_queues_without_an_elected_leader']
 const get = (rest = 'vhost/%2F/pattern/%5Ea.*') =>

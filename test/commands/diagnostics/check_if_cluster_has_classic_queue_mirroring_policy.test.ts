@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
 
-import {testHealthCheck} from '../../helpers/base_commands.js'
-import {management, mockOverview, mockWhoami} from '../../helpers/management.js'
-import {mirroringOnlyPolicy, mirroringPolicy, nonMirroringPolicy, partialAccessError} from '../../helpers/mirroring.js'
-import {run} from '../../helpers/run.js'
+import {testHealthCheck} from '../../helpers/base_commands.ts'
+import {management, mockOverview, mockWhoami} from '../../helpers/management.ts'
+import {mirroringOnlyPolicy, mirroringPolicy, nonMirroringPolicy, partialAccessError} from '../../helpers/mirroring.ts'
+import {run} from '../../helpers/run.ts'
 
 const get = (policies: object[], operators: object[]) => {
   mockWhoami(['administrator'])

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
-import {management, mockOverview, mockWhoami} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {management, mockOverview, mockWhoami} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const command = 'check_if_new_quorum_queue_replicas_have_finished_initial_sync'
 

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testHealthCheck, testOtherNode} from '../../helpers/base_commands.js'
-import {management, mockOverview, notFound} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {testHealthCheck, testOtherNode} from '../../helpers/base_commands.ts'
+import {management, mockOverview, notFound} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const argv = ['diagnostics', 'check_if_node_is_mirror_sync_critical']
 const get = () => management().get('/api/health/checks/node-is-mirror-sync-critical')

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testHealthCheck, testMissingCheck, testOtherNode} from '../../helpers/base_commands.js'
-import {management, mockOverview, specialChars} from '../../helpers/management.js'
-import {run, runAs} from '../../helpers/run.js'
+import {testHealthCheck, testMissingCheck, testOtherNode} from '../../helpers/base_commands.ts'
+import {management, mockOverview, specialChars} from '../../helpers/management.ts'
+import {run, runAs} from '../../helpers/run.ts'
 
 const argv = ['diagnostics', 'check_if_node_is_quorum_critical']
 const get = () => management().get('/api/health/checks/node-is-quorum-critical')

@@ -1,7 +1,7 @@
 import {afterAll, afterEach, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 
-import {runShared} from '../../helpers/process.js'
-import {Servers} from '../../helpers/servers.js'
+import {runShared} from '../../helpers/process.ts'
+import {Servers} from '../../helpers/servers.ts'
 
 // The command opens real connections, so it runs in a separate process.
 const argv = ['diagnostics', 'check_port_connectivity']

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {testHealthCheck} from '../../helpers/base_commands.js'
+import {testHealthCheck} from '../../helpers/base_commands.ts'
 import {
   management,
   mockListenerCheck,
@@ -9,8 +9,8 @@ import {
   mockOverview,
   mockWhoami,
   origin,
-} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const argv = ['diagnostics', 'check_port_listener']
 const found = 'A listener for port 5672 is running on node rabbit@one.'

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testHealthCheck} from '../../helpers/base_commands.js'
-import {mockListenerCheck, mockListeners, mockNodes, mockOverview, origin} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {testHealthCheck} from '../../helpers/base_commands.ts'
+import {mockListenerCheck, mockListeners, mockNodes, mockOverview, origin} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const argv = ['diagnostics', 'check_running']
 const yes = 'RabbitMQ on node rabbit@one is fully booted and running'

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testHealthCheck} from '../../helpers/base_commands.js'
-import {management, mockNodes, mockOverview, notFound, origin} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {testHealthCheck} from '../../helpers/base_commands.ts'
+import {management, mockNodes, mockOverview, notFound, origin} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const argv = ['diagnostics', 'check_virtual_hosts']
 const get = () => management().get('/api/health/checks/virtual-hosts')

@@ -4,7 +4,7 @@ import {join} from 'node:path'
 
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {runAs} from '../../helpers/run.js'
+import {runAs} from '../../helpers/run.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'cookie-'))
 afterAll(() => rmSync(directory, {recursive: true}))

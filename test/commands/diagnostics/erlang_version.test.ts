@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testNodeInfo, testOtherNode} from '../../helpers/base_commands.js'
-import {management} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {testNodeInfo, testOtherNode} from '../../helpers/base_commands.ts'
+import {management} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const argv = ['diagnostics', 'erlang_version']
 const banner = 'Asking node rabbit@one for its Erlang/OTP version...'

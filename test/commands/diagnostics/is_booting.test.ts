@@ -1,6 +1,6 @@
 import {describe} from 'vitest'
 
-import {testBootState} from '../../helpers/boot.js'
+import {testBootState} from '../../helpers/boot.ts'
 
 const not = (node: string): [boolean, string] => [
   false,

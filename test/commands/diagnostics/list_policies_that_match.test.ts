@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {testBrokerCommand} from '../../helpers/base_commands.js'
+import {testBrokerCommand} from '../../helpers/base_commands.ts'
 import {
   management,
   mockMissingQueue,
@@ -8,8 +8,8 @@ import {
   mockWhoami,
   notFound,
   specialChars,
-} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const argv = ['diagnostics', 'list_policies_that_match', 'q1']
 const banner = "Listing policies that match queue 'q1' in vhost '/' ...\n"

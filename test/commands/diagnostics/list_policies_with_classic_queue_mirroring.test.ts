@@ -1,6 +1,6 @@
 import {describe} from 'vitest'
 
-import {testMirroringList} from '../../helpers/mirroring.js'
+import {testMirroringList} from '../../helpers/mirroring.ts'
 
 describe('list_policies_with_classic_queue_mirroring', () => {
   testMirroringList(

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testNodeInfo} from '../../helpers/base_commands.js'
-import {mockListeners, mockOverview} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {testNodeInfo} from '../../helpers/base_commands.ts'
+import {mockListeners, mockOverview} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const argv = ['diagnostics', 'listeners']
 const client = {interface: '127.0.0.1', node: 'rabbit@one', port: 15672, protocol: 'http', purpose: 'HTTP API'}

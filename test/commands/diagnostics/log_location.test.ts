@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {testNodeInfo} from '../../helpers/base_commands.js'
-import {useFakeClock} from '../../helpers/clock.js'
-import {management, mockNodes, mockOverview, origin} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {testNodeInfo} from '../../helpers/base_commands.ts'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {management, mockNodes, mockOverview, origin} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const argv = ['diagnostics', 'log_location']
 const banner = 'Log file location(s) on node rabbit@one ...'

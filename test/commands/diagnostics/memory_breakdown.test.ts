@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {useFakeClock} from '../../helpers/clock.js'
-import {management, mockNodes, mockOverview, origin} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {management, mockNodes, mockOverview, origin} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const argv = ['diagnostics', 'memory_breakdown']
 const banner = 'Reporting memory breakdown on node rabbit@one...\n'

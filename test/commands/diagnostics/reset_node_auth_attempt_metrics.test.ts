@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, mockNodes, mockOverview, notFound, origin} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {management, mockNodes, mockOverview, notFound, origin} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const argv = ['diagnostics', 'reset_node_auth_attempt_metrics']
 const remove = (node = 'one') => management().delete(`/api/auth/attempts/rabbit%40${node}`)

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {run, runAs} from '../../helpers/run.js'
+import {run, runAs} from '../../helpers/run.ts'
 
 const argv = ['diagnostics', 'resolve_hostname']
 const failure = 'Hostname does not resolve (resolution failed with an nxdomain)'

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testNodeInfo} from '../../helpers/base_commands.js'
-import {management, mockOverview, origin} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {testNodeInfo} from '../../helpers/base_commands.ts'
+import {management, mockOverview, origin} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 describe('server_version', () => {
   testNodeInfo({

@@ -1,8 +1,8 @@
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
 
-import {useFakeClock} from '../../helpers/clock.js'
-import {createMigrationShovel, mockClusters, recordWrites, runMigrate} from '../../helpers/migration.js'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {createMigrationShovel, mockClusters, recordWrites, runMigrate} from '../../helpers/migration.ts'
 
 const connection = {
   type: 'network',

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {useFakeClock} from '../../helpers/clock.js'
+import {useFakeClock} from '../../helpers/clock.ts'
 
-import {mockClusters, runMigrate} from '../../helpers/migration.js'
-import {run} from '../../helpers/run.js'
+import {mockClusters, runMigrate} from '../../helpers/migration.ts'
+import {run} from '../../helpers/run.ts'
 
 describe('migrate plan', () => {
   it('shows what can and cannot be migrated', async () => {

@@ -1,14 +1,14 @@
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
 
-import {useFakeClock} from '../../helpers/clock.js'
+import {useFakeClock} from '../../helpers/clock.ts'
 import {
   createMigrationShovel,
   mockClusters,
   recordWrites,
   runMigrate,
   toShovelUsername,
-} from '../../helpers/migration.js'
+} from '../../helpers/migration.ts'
 
 describe('migrate start', () => {
   it.each([

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 import {parse as parseYaml} from 'yaml'
 
-import {useFakeClock} from '../../helpers/clock.js'
-import {createMigrationShovel, mockClusters, recordWrites, runMigrate} from '../../helpers/migration.js'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {createMigrationShovel, mockClusters, recordWrites, runMigrate} from '../../helpers/migration.ts'
 
 const createStatus = (queue: string, state: object) => ({
   vhost: '/',

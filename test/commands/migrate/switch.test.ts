@@ -1,13 +1,13 @@
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
-import {lastingExchangeProperties} from '../../../src/model/lasting_exchanges.js'
+import {lastingExchangeProperties} from '../../../src/model/lasting_exchanges.ts'
 
 import {
   createMigrationShovel,
   mockClusters as mockUnlinkedClusters,
   recordWrites,
   runMigrate,
-} from '../../helpers/migration.js'
+} from '../../helpers/migration.ts'
 
 /** Mocks two clusters on which the queue `a` is bound to its lasting exchange. */
 function mockClusters({blue, green}: Parameters<typeof mockUnlinkedClusters>[0]): void {

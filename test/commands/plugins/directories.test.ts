@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
-import {management, mockNodes, mockOverview, origin} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {management, mockNodes, mockOverview, origin} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const argv = ['plugins', 'directories', '-q']
 

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {useFakeClock} from '../../helpers/clock.js'
-import {management, mockOverview} from '../../helpers/management.js'
-import {useSettledStatistics} from '../../helpers/network.js'
-import {run} from '../../helpers/run.js'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {management, mockOverview} from '../../helpers/management.ts'
+import {useSettledStatistics} from '../../helpers/network.ts'
+import {run} from '../../helpers/run.ts'
 
 const getNode = (node = 'rabbit%40one') =>
   management().get(`/api/nodes/${node}`).query({columns: 'running,uptime,enabled_plugins,applications'})

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-import {management, mockOverview} from '../../helpers/management.js'
-import {useSettledStatistics} from '../../helpers/network.js'
-import {run} from '../../helpers/run.js'
+import {management, mockOverview} from '../../helpers/management.ts'
+import {useSettledStatistics} from '../../helpers/network.ts'
+import {run} from '../../helpers/run.ts'
 
 const libraries = ['cowboy', 'rabbitmq_amqp_client', 'rabbitmq_stream_common']
 const names = ['rabbit', ...libraries, 'rabbitmq_management_agent', 'rabbitmq_shovel']

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {dryRunMessage, testAction} from '../../helpers/base_commands.js'
-import {management, mockOverview, mockQueueLookup, notFound, specialChars} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {dryRunMessage, testAction} from '../../helpers/base_commands.ts'
+import {management, mockOverview, mockQueueLookup, notFound, specialChars} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const nodes = () => management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'})
 const all = [

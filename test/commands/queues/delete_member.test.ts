@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testAction} from '../../helpers/base_commands.js'
-import {management, mockOverview, mockQueueLookup, notFound, specialChars} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {testAction} from '../../helpers/base_commands.ts'
+import {management, mockOverview, mockQueueLookup, notFound, specialChars} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const remove = (queue = 'orders/invoices') =>
   management().delete(`/api/queues/quorum/${queue}/replicas/delete`, {node: 'rabbit@two'})

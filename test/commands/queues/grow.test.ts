@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {testList} from '../../helpers/base_commands.js'
-import {management, mockOverview, mockWhoami, notFound, specialChars} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {testList} from '../../helpers/base_commands.ts'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const nodes = () => management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'})
 function expectNode(version = '4.2.9') {

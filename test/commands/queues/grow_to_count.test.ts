@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-import {useFakeClock} from '../../helpers/clock.js'
-import {management, mockNodes, mockOverview, mockWhoami} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {management, mockNodes, mockOverview, mockWhoami} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 function mockCluster(version: string, membersByQueue: Record<string, string[] | undefined>) {
   const queues = Object.entries(membersByQueue).map(([name, members]) => ({vhost: '/', name, type: 'quorum', members}))

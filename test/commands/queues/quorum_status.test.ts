@@ -8,8 +8,8 @@ import {
   mockWhoami,
   notFound,
   specialChars,
-} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const status = (queue = 'orders/invoices') => management().get(`/api/queues/quorum/${queue}/status`)
 const queue = () =>

@@ -1,9 +1,9 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {testList} from '../../helpers/base_commands.js'
-import {useFakeClock} from '../../helpers/clock.js'
-import {management, mockNodes, mockOverview, mockWhoami} from '../../helpers/management.js'
-import {omittedQueues} from '../../helpers/network.js'
-import {run} from '../../helpers/run.js'
+import {testList} from '../../helpers/base_commands.ts'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {management, mockNodes, mockOverview, mockWhoami} from '../../helpers/management.ts'
+import {omittedQueues} from '../../helpers/network.ts'
+import {run} from '../../helpers/run.ts'
 
 const list = () =>
   management()

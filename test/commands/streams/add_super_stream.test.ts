@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {FakeBroker} from '../../helpers/fake_broker.js'
-import {management, mockOverview, mockWhoami, notFound, specialChars} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {FakeBroker} from '../../helpers/fake_broker.ts'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const argv = ['streams', 'add_super_stream', 'ss']
 const [exchange, queue] = ['/api/exchanges/%2F/ss', (key: string) => `/api/queues/%2F/ss-${key}`]

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, mockOverview, notFound, specialChars} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {management, mockOverview, notFound, specialChars} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const argv = ['streams', 'delete_super_stream', '-p', specialChars.name, 'ss']
 const exchange = `/api/exchanges/${specialChars.segment}/ss`

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {testAction} from '../../helpers/base_commands.js'
-import {management, mockMissingQueue, mockOverview, mockWhoami, specialChars} from '../../helpers/management.js'
-import {removeDefaultMocks} from '../../helpers/network.js'
-import {run} from '../../helpers/run.js'
+import {testAction} from '../../helpers/base_commands.ts'
+import {management, mockMissingQueue, mockOverview, mockWhoami, specialChars} from '../../helpers/management.ts'
+import {removeDefaultMocks} from '../../helpers/network.ts'
+import {run} from '../../helpers/run.ts'
 
 const argv = ['streams', 'set_stream_retention_policy', 's', '7D']
 const banner = 'Setting retention policy of stream queue s to 7D ...'

@@ -1,7 +1,7 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {useFakeClock} from '../../helpers/clock.js'
-import {management, mockOverview, notFound} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {management, mockOverview, notFound} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const members = (...names: string[]) =>
   management()

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {dryRunMessage} from '../../helpers/base_commands.js'
+import {dryRunMessage} from '../../helpers/base_commands.ts'
 
-import {management, mockOverview} from '../../helpers/management.js'
-import {run} from '../../helpers/run.js'
+import {management, mockOverview} from '../../helpers/management.ts'
+import {run} from '../../helpers/run.ts'
 
 const banner = 'Executing post upgrade tasks...\nRebalancing queue masters...\n'
 

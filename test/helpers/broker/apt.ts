@@ -1,10 +1,10 @@
 import {existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {delimiter, join} from 'node:path'
 
-import {installOnce} from './cache.js'
-import {assertPrograms, captureOutput, type Logger, type Machine, runProgram, SourceUnavailable} from './machine.js'
-import {createNativeInstallation, readDebianLayout} from './native.js'
-import type {Argv, Installation} from './plan.js'
+import {installOnce} from './cache.ts'
+import {assertPrograms, captureOutput, type Logger, type Machine, runProgram, SourceUnavailable} from './machine.ts'
+import {createNativeInstallation, readDebianLayout} from './native.ts'
+import type {Argv, Installation} from './plan.ts'
 
 /** Returns the codename of this Linux distribution, such as `bookworm`, or `undefined` if it has none. */
 export const findCodename = ({osRelease}: Machine) => /^VERSION_CODENAME="?(\w+)/m.exec(osRelease)?.[1]

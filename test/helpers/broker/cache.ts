@@ -1,7 +1,7 @@
 import {existsSync, mkdirSync, readdirSync, rmSync, symlinkSync} from 'node:fs'
 import {basename, dirname, join} from 'node:path'
 
-import {SourceUnavailable} from './machine.js'
+import {SourceUnavailable} from './machine.ts'
 
 function isRunning(pid: number) {
   try {

@@ -2,10 +2,10 @@ import {existsSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
-import {installOnce} from './cache.js'
-import {assertPrograms, captureOutput, type Logger, type Machine, runProgram, SourceUnavailable} from './machine.js'
-import {createNativeInstallation, readDebianLayout} from './native.js'
-import type {Argv, Installation} from './plan.js'
+import {installOnce} from './cache.ts'
+import {assertPrograms, captureOutput, type Logger, type Machine, runProgram, SourceUnavailable} from './machine.ts'
+import {createNativeInstallation, readDebianLayout} from './native.ts'
+import type {Argv, Installation} from './plan.ts'
 
 // Files in /tmp, such as a broker's data directory, have the same path inside the chroot.
 const chrootScript = `

@@ -2,11 +2,11 @@ import {existsSync, rmSync} from 'node:fs'
 import {homedir} from 'node:os'
 import {delimiter, join} from 'node:path'
 
-import {installOnce} from './cache.js'
-import {assertPrograms, detectMachine, type Logger, type Machine, runProgram} from './machine.js'
-import {createNativeInstallation} from './native.js'
-import type {Installation} from './plan.js'
-import {type BrokerVersion, matchesVersion} from './versions.js'
+import {installOnce} from './cache.ts'
+import {assertPrograms, detectMachine, type Logger, type Machine, runProgram} from './machine.ts'
+import {createNativeInstallation} from './native.ts'
+import type {Installation} from './plan.ts'
+import {type BrokerVersion, matchesVersion} from './versions.ts'
 
 /**
  * Installs a conda-forge package, such as `nodejs=24`, in the subdirectory `env` of a directory.

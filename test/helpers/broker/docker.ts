@@ -1,6 +1,6 @@
 import {basename, join} from 'node:path'
-import type {Installation, NodeSettings} from './plan.js'
-import type {BrokerVersion} from './versions.js'
+import type {Installation, NodeSettings} from './plan.ts'
+import type {BrokerVersion} from './versions.ts'
 
 /**
  * The other images disable the statistics that the management API needs. The tag `4.3` is the latest version of that

@@ -1,8 +1,8 @@
 import type {TestProject} from 'vitest/node'
 
-import {type BrokerInfo, startBroker} from './index.js'
-import {locateInstallationOrExit} from './locate.js'
-import type {BrokerVersion} from './versions.js'
+import {type BrokerInfo, startBroker} from './index.ts'
+import {locateInstallationOrExit} from './locate.ts'
+import type {BrokerVersion} from './versions.ts'
 
 declare module 'vitest' {
   export interface ProvidedContext {

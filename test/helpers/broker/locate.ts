@@ -2,10 +2,10 @@ import {realpathSync} from 'node:fs'
 import {homedir} from 'node:os'
 import {dirname, join, resolve} from 'node:path'
 
-import {findCodename, installFromApt} from './apt.js'
-import {findInDebianChroot} from './chroot.js'
-import {installFromCondaForge} from './conda.js'
-import {createDockerInstallation, imageName} from './docker.js'
+import {findCodename, installFromApt} from './apt.ts'
+import {findInDebianChroot} from './chroot.ts'
+import {installFromCondaForge} from './conda.ts'
+import {createDockerInstallation, imageName} from './docker.ts'
 import {
   assertPrograms,
   captureOutput,
@@ -16,9 +16,9 @@ import {
   runProgram,
   SourceUnavailable,
   which,
-} from './machine.js'
-import {createNativeInstallation} from './native.js'
-import type {Installation} from './plan.js'
+} from './machine.ts'
+import {createNativeInstallation} from './native.ts'
+import type {Installation} from './plan.ts'
 import {
   type BrokerVersion,
   condaVersions,
@@ -27,7 +27,7 @@ import {
   matchesVersion,
   meetsMinVersion,
   minSupportedVersion,
-} from './versions.js'
+} from './versions.ts'
 
 /** No source can provide RabbitMQ on this machine. The message contains the reasons and advice. */
 export class InstallationNotFound extends Error {}

@@ -3,7 +3,7 @@ import {accessSync, constants, existsSync, readFileSync} from 'node:fs'
 import {homedir} from 'node:os'
 import {delimiter, isAbsolute, join} from 'node:path'
 
-import type {Argv} from './plan.js'
+import type {Argv} from './plan.ts'
 
 export type Logger = (line: string) => void
 

@@ -1,7 +1,7 @@
 import {existsSync, readdirSync, realpathSync} from 'node:fs'
 import {dirname, join} from 'node:path'
-import {SourceUnavailable} from './machine.js'
-import type {Argv, Installation, NodeSettings} from './plan.js'
+import {SourceUnavailable} from './machine.ts'
+import type {Argv, Installation, NodeSettings} from './plan.ts'
 
 /** Returns the address from which the node with this index connects to its peers, so that a test can partition them. */
 export const nodeSourceAddress = (index: number) => `127.0.1.${index + 1}`

@@ -5,7 +5,7 @@ import {type AddressInfo, createServer, type Socket} from 'node:net'
 import {join} from 'node:path'
 import {fileURLToPath} from 'node:url'
 
-import {attachBroker, type BrokerInfo, type CommandOutcome} from './index.js'
+import {attachBroker, type BrokerInfo, type CommandOutcome} from './index.ts'
 
 const erlangSource = fileURLToPath(new URL('persistent_cli.erl', import.meta.url))
 const commandTimeoutMs = 100_000

@@ -3,8 +3,8 @@ import {createServer} from 'node:http'
 import type {AddressInfo} from 'node:net'
 import {json} from 'node:stream/consumers'
 
-import type {BrokerInfo, CommandOutcome} from './index.js'
-import {PersistentCliPool} from './persistent_cli.js'
+import type {BrokerInfo, CommandOutcome} from './index.ts'
+import {PersistentCliPool} from './persistent_cli.ts'
 
 /**
  * Serves a broker's persistent CLI tools over HTTP to persistent_cli_client.js, which other programs call instead of

@@ -3,7 +3,7 @@ import {createSocket} from 'node:dgram'
 import {once} from 'node:events'
 import {type AddressInfo, createServer, type Server} from 'node:net'
 
-import type {NodePorts} from './plan.js'
+import type {NodePorts} from './plan.ts'
 
 /**
  * This range is below the ephemeral ports, which the system could assign to another test before the node binds them.

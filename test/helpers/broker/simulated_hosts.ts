@@ -5,8 +5,8 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {fileURLToPath} from 'node:url'
 
-import {shellJoin, shellQuote} from '../../../src/lib/shell_quote.js'
-import {program} from '../paths.js'
+import {shellJoin, shellQuote} from '../../../src/lib/shell_quote.ts'
+import {program} from '../paths.ts'
 import {
   attachBroker,
   attachSupervisor,
@@ -16,12 +16,12 @@ import {
   defaultPassword,
   defaultPlugins,
   defaultUsername,
-} from './index.js'
-import {locateInstallation} from './locate.js'
-import type {CliTools, ClusterSettings, NodeSettings} from './plan.js'
-import {findFreePorts} from './ports.js'
-import {writeStockDefaults} from './stock_defaults.js'
-import type {BrokerVersion} from './versions.js'
+} from './index.ts'
+import {locateInstallation} from './locate.ts'
+import type {CliTools, ClusterSettings, NodeSettings} from './plan.ts'
+import {findFreePorts} from './ports.ts'
+import {writeStockDefaults} from './stock_defaults.ts'
+import type {BrokerVersion} from './versions.ts'
 
 /**
  * Simulates several hosts on this machine: `mq1` with the node `rabbit1@mq1`, and so on. The nodes are initially

@@ -1,6 +1,6 @@
 // Starts a broker or a cluster, prints its data directory, and then returns, throws or waits without stopping it.
-import {startCluster} from './index.js'
-import type {BrokerVersion} from './versions.js'
+import {startCluster} from './index.ts'
+import type {BrokerVersion} from './versions.ts'
 
 const [exitMode, version, size] = process.argv.slice(2)
 const {nodes} = await startCluster({version: version as BrokerVersion, size: Number(size)})

@@ -1,5 +1,5 @@
 import {readFileSync, writeFileSync} from 'node:fs'
-import {type BrokerVersion, meetsMinVersion} from './versions.js'
+import {type BrokerVersion, meetsMinVersion} from './versions.ts'
 
 const stockDefaults = `# RabbitMQ's own default from 4.3 on, which Debian's package changes
 deprecated_features.permit.transient_nonexcl_queues = false

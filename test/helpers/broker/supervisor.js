@@ -10,7 +10,7 @@ import {createInterface} from 'node:readline'
 import {setTimeout as sleep} from 'node:timers/promises'
 
 const directory = process.argv[2]
-/** @type {import('./plan.js').Plan} */
+/** @type {import('./plan.ts').Plan} */
 const plan = JSON.parse(readFileSync(join(directory, 'plan.json'), 'utf8'))
 const output = openSync(join(directory, 'output.log'), 'a')
 const children = []

@@ -1,6 +1,6 @@
-import {callApi} from '../broker/api.js'
-import type {Broker, CommandOutcome} from '../broker/index.js'
-import {exportWithRabbitmqctl, runRabbitmqctl} from './tools.js'
+import {callApi} from '../broker/api.ts'
+import type {Broker, CommandOutcome} from '../broker/index.ts'
+import {exportWithRabbitmqctl, runRabbitmqctl} from './tools.ts'
 
 /** The access tests create and modify only these objects. */
 export const user = `acc ä/b "c"`

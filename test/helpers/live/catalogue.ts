@@ -1,7 +1,7 @@
 import {readFileSync} from 'node:fs'
 import {inject} from 'vitest'
-import type {CatalogueCommand} from '../../../scripts/parity_page.js'
-import {matchesVersion, meetsMinVersion} from '../broker/versions.js'
+import type {CatalogueCommand} from '../../../scripts/parity_page.ts'
+import {matchesVersion, meetsMinVersion} from '../broker/versions.ts'
 
 const catalogue: CatalogueCommand[] = JSON.parse(
   readFileSync(new URL('../../data/catalogue.json', import.meta.url), 'utf8'),

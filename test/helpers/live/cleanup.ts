@@ -5,8 +5,8 @@ import {fileURLToPath} from 'node:url'
 
 import {expect, vi} from 'vitest'
 
-import {findProcesses} from '../broker/processes.js'
-import type {BrokerVersion} from '../broker/versions.js'
+import {findProcesses} from '../broker/processes.ts'
+import type {BrokerVersion} from '../broker/versions.ts'
 
 /** Waits until a broker's processes have exited and its data directory is removed. */
 export const waitForCleanup = async (directory: string) => {
@@ -21,7 +21,7 @@ export const waitForCleanup = async (directory: string) => {
  */
 export async function spawnAbandoningProcess(exitMode: 'return' | 'throw' | 'wait', version: BrokerVersion, size = 1) {
   const script = fileURLToPath(new URL('../broker/start_and_abandon.ts', import.meta.url))
-  const args = ['--import', 'tsx', script, exitMode, version, String(size)]
+  const args = [script, exitMode, version, String(size)]
   const run = spawn(process.execPath, args, {stdio: ['ignore', 'pipe', 'ignore']})
   const exited = once(run, 'exit')
   const [line] = await once(run.stdout.setEncoding('utf8'), 'data')

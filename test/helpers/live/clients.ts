@@ -3,8 +3,8 @@ import {connect as connectTcp, type Socket} from 'node:net'
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type Channel, type ChannelModel} from 'amqplib'
 
-import {callApi} from '../broker/api.js'
-import type {Broker} from '../broker/index.js'
+import {callApi} from '../broker/api.ts'
+import type {Broker} from '../broker/index.ts'
 
 const vhost = 'run ä/b "c"'
 const user = 'run ü "1"'

@@ -3,8 +3,8 @@ import {isDeepStrictEqual} from 'node:util'
 
 import {beforeEach, expect, inject, it, TestRunner} from 'vitest'
 
-import type {Broker, CommandOutcome} from '../broker/index.js'
-import type {BrokerVersion} from '../broker/versions.js'
+import type {Broker, CommandOutcome} from '../broker/index.ts'
+import type {BrokerVersion} from '../broker/versions.ts'
 import {
   createToolLink,
   diffRows,
@@ -15,8 +15,8 @@ import {
   runRabbitmqctl,
   runRmqctl,
   toSortedRows,
-} from './tools.js'
-import {isVersionAtLeast} from './version.js'
+} from './tools.ts'
+import {isVersionAtLeast} from './version.ts'
 
 /** Why the tools differ, and what rmqctl does instead. Every omitted field must be equal. */
 export interface KnownDifference {

@@ -2,7 +2,7 @@ import {spawn} from 'node:child_process'
 import {closeSync, openSync, readFileSync} from 'node:fs'
 import {setTimeout as sleep} from 'node:timers/promises'
 
-import type {Argv} from '../broker/plan.js'
+import type {Argv} from '../broker/plan.ts'
 
 const startTimeoutMs = 120_000
 

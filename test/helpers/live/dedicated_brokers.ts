@@ -1,6 +1,6 @@
 import {inject} from 'vitest'
 
-import {type Cluster, type StartedBroker, type StartOptions, startBroker, startCluster} from '../broker/index.js'
+import {type Cluster, type StartedBroker, type StartOptions, startBroker, startCluster} from '../broker/index.ts'
 
 type Options = Omit<StartOptions, 'hasDefaultIntervals'>
 

@@ -1,8 +1,8 @@
 import {expect, vi} from 'vitest'
 
-import {shellSplit} from '../../../src/lib/shell_split.js'
-import type {Broker} from '../broker/index.js'
-import {asRmqctl, runRmqctl} from './tools.js'
+import {shellSplit} from '../../../src/lib/shell_split.ts'
+import type {Broker} from '../broker/index.ts'
+import {asRmqctl, runRmqctl} from './tools.ts'
 
 /** A finding in the JSON output of `doctor`. */
 export interface PrintedFinding {

@@ -1,5 +1,5 @@
-import type {Broker} from '../broker/index.js'
-import {sendRequest} from './requests.js'
+import type {Broker} from '../broker/index.ts'
+import {sendRequest} from './requests.ts'
 
 const encode = encodeURIComponent
 

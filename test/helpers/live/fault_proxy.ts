@@ -4,8 +4,8 @@ import {text} from 'node:stream/consumers'
 
 import {onTestFinished} from 'vitest'
 
-import type {Broker, CommandOutcome} from '../broker/index.js'
-import {InterceptingProxy} from '../intercepting_proxy.js'
+import type {Broker, CommandOutcome} from '../broker/index.ts'
+import {InterceptingProxy} from '../intercepting_proxy.ts'
 
 /** A proxy that signals rmqctl after the broker has handled a given request, but before the response reaches rmqctl. */
 export class FaultProxy {

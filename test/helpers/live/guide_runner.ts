@@ -4,9 +4,9 @@ import {tmpdir} from 'node:os'
 import {delimiter, join} from 'node:path'
 import {expect} from 'vitest'
 
-import type {Broker} from '../broker/index.js'
-import {type GuideStep, parseSteps} from '../pages.js'
-import {program, root} from '../paths.js'
+import type {Broker} from '../broker/index.ts'
+import {type GuideStep, parseSteps} from '../pages.ts'
+import {program, root} from '../paths.ts'
 
 interface ScriptOutcome {
   exitCode: number
@@ -21,11 +21,10 @@ const progressLines = /^.* \(\d+ s\)\n/gm
 export class GuideRunner {
   readonly directory = mkdtempSync(join(tmpdir(), 'guide-'))
   readonly steps: GuideStep[]
+  readonly #broker: Broker
 
-  constructor(
-    private readonly broker: Broker,
-    page: string,
-  ) {
+  constructor(broker: Broker, page: string) {
+    this.#broker = broker
     this.steps = parseSteps(this.#localize(page))
     mkdirSync(join(this.directory, 'bin'))
     symlinkSync(program, join(this.directory, 'bin/rmqctl'))
@@ -39,8 +38,8 @@ export class GuideRunner {
   /** Replaces the hosts, the user name and the program directory in a page with those of the test. */
   #localize = (text: string) =>
     text
-      .replaceAll(/https?:\/\/[\w.-]+(:\d+)?/g, this.broker.url)
-      .replaceAll(/\balice\b/g, this.broker.username)
+      .replaceAll(/https?:\/\/[\w.-]+(:\d+)?/g, this.#broker.url)
+      .replaceAll(/\balice\b/g, this.#broker.username)
       .replaceAll('/usr/local/bin', join(this.directory, 'bin'))
       .replaceAll(/npm install -g [^\s\]]+/g, `npm install --global --offline --force --prefix . ${root}`)
 

@@ -4,10 +4,10 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {createInterface} from 'node:readline'
 
-import {root} from '../paths.js'
-import {requireProgram} from '../programs.js'
-import {Servers} from '../servers.js'
-import {startDaemon} from './daemon.js'
+import {root} from '../paths.ts'
+import {requireProgram} from '../programs.ts'
+import {Servers} from '../servers.ts'
+import {startDaemon} from './daemon.ts'
 
 /** What Icinga recorded for a check. A host is UP or DOWN. */
 export interface CheckResult {

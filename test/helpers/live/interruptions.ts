@@ -3,13 +3,13 @@ import {once} from 'node:events'
 import amqp from 'amqplib'
 import {expect, onTestFinished} from 'vitest'
 
-import type {Broker, CommandOutcome} from '../broker/index.js'
-import {InterceptingProxy} from '../intercepting_proxy.js'
-import {recordRun} from './last_run.js'
-import {fillQueueByExchange} from './queue_messages.js'
-import {createVhost, sendRequest} from './requests.js'
-import {waitForConsumers} from './statistics.js'
-import {asRmqctl, spawnRmqctl} from './tools.js'
+import type {Broker, CommandOutcome} from '../broker/index.ts'
+import {InterceptingProxy} from '../intercepting_proxy.ts'
+import {recordRun} from './last_run.ts'
+import {fillQueueByExchange} from './queue_messages.ts'
+import {createVhost, sendRequest} from './requests.ts'
+import {waitForConsumers} from './statistics.ts'
+import {asRmqctl, spawnRmqctl} from './tools.ts'
 
 export const ids = Array.from({length: 100}, (_, id) => `${id}`)
 

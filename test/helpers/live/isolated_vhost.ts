@@ -1,8 +1,8 @@
 import {test} from 'vitest'
 
-import {createVhost, sendRequest} from './requests.js'
-import {broker} from './shared_broker.js'
-import {asRmqctl, runRmqctl} from './tools.js'
+import {createVhost, sendRequest} from './requests.ts'
+import {broker} from './shared_broker.ts'
+import {asRmqctl, runRmqctl} from './tools.ts'
 
 function createVhostFixture(vhost: string) {
   const segment = encodeURIComponent(vhost)

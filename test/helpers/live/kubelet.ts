@@ -4,8 +4,8 @@ import {createServer, type ServerOptions} from 'node:https'
 import {connect} from 'node:net'
 import type {Duplex} from 'node:stream'
 
-import {Servers} from '../servers.js'
-import {serveSpdy} from './spdy.js'
+import {Servers} from '../servers.ts'
+import {serveSpdy} from './spdy.ts'
 
 export interface PodOptions {
   /** The loopback port behind each container port, such as `{15672: 40123}`. */

@@ -1,6 +1,6 @@
 import {TestRunner} from 'vitest'
 
-import {findSecret} from '../secret_scan.js'
+import {findSecret} from '../secret_scan.ts'
 
 const maxLineCount = 20
 const lastRuns = new WeakMap<object, string>()

@@ -7,8 +7,8 @@ import {promisify} from 'node:util'
 
 import {vi} from 'vitest'
 
-import {requireProgram} from '../programs.js'
-import {findUnusedPort} from '../servers.js'
+import {requireProgram} from '../programs.ts'
+import {findUnusedPort} from '../servers.ts'
 
 const suffix = 'dc=example,dc=org'
 const toDn = (name: string) => `cn=${name},${suffix}`

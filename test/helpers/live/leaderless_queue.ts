@@ -1,5 +1,5 @@
-import type {Broker} from '../broker/index.js'
-import {evalErlang} from './tools.js'
+import type {Broker} from '../broker/index.ts'
+import {evalErlang} from './tools.ts'
 
 /** Replaces the only replica of a quorum queue with one that starts no election, as after an interrupted declaration. */
 export const makeLeaderless = (broker: Broker, vhost: string, queue: string) =>

@@ -3,10 +3,10 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, beforeAll, beforeEach} from 'vitest'
 
-import type {Broker, Cluster, StartOptions} from '../broker/index.js'
-import {startNodes} from './dedicated_brokers.js'
-import {sendRequest} from './requests.js'
-import {asRmqctl, runRmqctl} from './tools.js'
+import type {Broker, Cluster, StartOptions} from '../broker/index.ts'
+import {startNodes} from './dedicated_brokers.ts'
+import {sendRequest} from './requests.ts'
+import {asRmqctl, runRmqctl} from './tools.ts'
 
 export let clusters: Cluster[] = []
 /** The old cluster, running the version under test. */

@@ -3,10 +3,10 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {text} from 'node:stream/consumers'
 
-import {poll} from '../../../src/lib/poll.js'
-import type {Broker, Cluster} from '../broker/index.js'
-import {type BrokerVersion, matchesVersion, matrixVersions} from '../broker/versions.js'
-import {Servers} from '../servers.js'
+import {poll} from '../../../src/lib/poll.ts'
+import type {Broker, Cluster} from '../broker/index.ts'
+import {type BrokerVersion, matchesVersion, matrixVersions} from '../broker/versions.ts'
+import {Servers} from '../servers.ts'
 
 export type NodeAction = 'restart' | 'stop' | 'start' | 'install' | 'upgrade' | 'drain' | 'revive'
 
@@ -42,8 +42,11 @@ export class NodeControl {
   readonly #overrides = new Map<string, Override>()
   readonly #installedVersions = new Map<Broker, BrokerVersion>()
   readonly #running = new Set<Promise<unknown>>()
+  readonly #cluster: Cluster
 
-  private constructor(private readonly cluster: Cluster) {}
+  private constructor(cluster: Cluster) {
+    this.#cluster = cluster
+  }
 
   /** The caller must call `close`. */
   static async start(cluster: Cluster): Promise<NodeControl> {
@@ -93,13 +96,13 @@ export class NodeControl {
 
   async #startNode(node: Broker): Promise<void> {
     if (findRunningPid(node)) return
-    this.cluster.startWithVersion(node, this.#installedVersions.get(node) ?? findInstalledVersion(node))
+    this.#cluster.startWithVersion(node, this.#installedVersions.get(node) ?? findInstalledVersion(node))
     await waitUntil(`${node.node} to start`, () => findRunningPid(node) !== undefined)
   }
 
   async #handle(line: string): Promise<void> {
     const [, target = '', command = ''] = /^(\S+) (?:sudo )?(.*)$/.exec(line) ?? []
-    const node = this.cluster.nodes.find(({node}) => node === target || node.endsWith(`@${target}`))
+    const node = this.#cluster.nodes.find(({node}) => node === target || node.endsWith(`@${target}`))
     const [action, pattern] = commandPatterns.find(([, pattern]) => pattern.test(command)) ?? []
     if (!node || !action) throw new Error(`unexpected command: ${line}`)
     this.calls.push({action, node: node.node})

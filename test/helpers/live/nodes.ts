@@ -1,8 +1,8 @@
 import {existsSync} from 'node:fs'
 
 import {expect, vi} from 'vitest'
-import type {Broker} from '../broker/index.js'
-import {sendRequest} from './requests.js'
+import type {Broker} from '../broker/index.ts'
+import {sendRequest} from './requests.ts'
 
 /** How a node goes down: `rabbitmqctl stop_app`, `rabbitmqctl shutdown`, or a crash. */
 export const outages = ['stop_app', 'shutdown', 'kill -9'] as const

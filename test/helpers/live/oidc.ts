@@ -7,9 +7,9 @@ import {promisify} from 'node:util'
 
 import Provider from 'oidc-provider'
 
-import {CertificateAuthority, readPair} from '../certificates.js'
-import {requireProgram} from '../programs.js'
-import {Servers} from '../servers.js'
+import {CertificateAuthority, readPair} from '../certificates.ts'
+import {requireProgram} from '../programs.ts'
+import {Servers} from '../servers.ts'
 
 const permissions = ['tag:administrator', 'configure:*/*', 'read:*/*', 'write:*/*', 'read:*/*/*', 'write:*/*/*']
 const scope = permissions.map((permission) => `rabbitmq.${permission}`).join(' ')

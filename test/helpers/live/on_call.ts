@@ -1,9 +1,9 @@
 import type {IncomingMessage} from 'node:http'
 import {afterEach, beforeEach} from 'vitest'
-import type {Broker} from '../broker/index.js'
-import {createVhost, sendRequest} from './requests.js'
-import {broker} from './shared_broker.js'
-import {asRmqctl, runRmqctl, spawnRmqctl} from './tools.js'
+import type {Broker} from '../broker/index.ts'
+import {createVhost, sendRequest} from './requests.ts'
+import {broker} from './shared_broker.ts'
+import {asRmqctl, runRmqctl, spawnRmqctl} from './tools.ts'
 
 /** The broker cannot name this virtual host in some refusals, and responds with 500. */
 export const vhost = 'pay/ä'

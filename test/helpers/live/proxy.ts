@@ -1,8 +1,8 @@
 import {onTestFinished, vi} from 'vitest'
 
-import {callApi} from '../broker/api.js'
-import type {Broker} from '../broker/index.js'
-import {InterceptingProxy, type ProxyHandler} from '../intercepting_proxy.js'
+import {callApi} from '../broker/api.ts'
+import type {Broker} from '../broker/index.ts'
+import {InterceptingProxy, type ProxyHandler} from '../intercepting_proxy.ts'
 
 /** Returns a copy of the broker with the URL of a reverse proxy, which runs until the test ends. */
 export async function putBehindProxy(broker: Broker, handler: ProxyHandler): Promise<Broker> {

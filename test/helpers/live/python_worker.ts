@@ -22,16 +22,19 @@ export class PythonWorker {
   readonly done: string[] = []
   reconnects = 0
   #child: ChildProcessWithoutNullStreams | undefined
+  readonly #port: number
+  readonly #vhost: string
+  readonly queue: string
 
-  constructor(
-    private readonly port: number,
-    private readonly vhost: string,
-    readonly queue: string,
-  ) {}
+  constructor(port: number, vhost: string, queue: string) {
+    this.#port = port
+    this.#vhost = vhost
+    this.queue = queue
+  }
 
   async start() {
     assertInstalled(this.queue)
-    const url = `amqp://worker:s3cret@127.0.0.1:${this.port}/${encodeURIComponent(this.vhost)}`
+    const url = `amqp://worker:s3cret@127.0.0.1:${this.#port}/${encodeURIComponent(this.#vhost)}`
     const child = spawn(python, ['-u', script, this.queue, url])
     this.#child = child
     onTestFinished(() => void child.kill())

@@ -2,7 +2,7 @@ import {randomUUID} from 'node:crypto'
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type Channel, type ConfirmChannel, type ConsumeMessage, type GetMessage, type Options} from 'amqplib'
 
-import type {Broker} from '../broker/index.js'
+import type {Broker} from '../broker/index.ts'
 
 /** Without `noDelay`, a request that follows an acknowledgement waits 40 ms. */
 const connect = (broker: Broker, vhost: string) =>

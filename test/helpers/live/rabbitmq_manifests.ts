@@ -1,4 +1,4 @@
-import type {PodOptions} from './kubelet.js'
+import type {PodOptions} from './kubelet.ts'
 
 /** The defaults are those of RabbitMQ's cluster operator. Override them for the layout of a Helm chart. */
 export interface ClusterOptions {

@@ -4,9 +4,9 @@ import {setTimeout as sleep} from 'node:timers/promises'
 
 import {onTestFinished} from 'vitest'
 
-import type {Broker, CommandOutcome} from '../broker/index.js'
-import {TcpProxy} from '../tcp_proxy.js'
-import {collectOutcome, isWriteRequest} from './fault_proxy.js'
+import type {Broker, CommandOutcome} from '../broker/index.ts'
+import {TcpProxy} from '../tcp_proxy.ts'
+import {collectOutcome, isWriteRequest} from './fault_proxy.ts'
 
 /** Long enough for the broker to respond to a request, and for rmqctl to process the response. */
 const maxDelayMs = 30

@@ -1,5 +1,5 @@
-import {callApi} from '../broker/api.js'
-import type {Broker} from '../broker/index.js'
+import {callApi} from '../broker/api.ts'
+import type {Broker} from '../broker/index.ts'
 
 /** Sends a request that must succeed, and returns the response body. */
 export async function sendRequest(broker: Broker, method: string, path: string, body?: unknown) {

@@ -2,12 +2,12 @@ import {once} from 'node:events'
 
 import {expect, vi} from 'vitest'
 
-import {type Broker, type Cluster, startCluster} from '../broker/index.js'
-import type {BrokerVersion} from '../broker/versions.js'
-import {type NodeAction, NodeControl} from './node_control.js'
-import {sendRequest} from './requests.js'
-import {asRmqctl, runRmqctlInNewProcess, spawnRmqctl} from './tools.js'
-import {Workload} from './workload.js'
+import {type Broker, type Cluster, startCluster} from '../broker/index.ts'
+import type {BrokerVersion} from '../broker/versions.ts'
+import {type NodeAction, NodeControl} from './node_control.ts'
+import {sendRequest} from './requests.ts'
+import {asRmqctl, runRmqctlInNewProcess, spawnRmqctl} from './tools.ts'
+import {Workload} from './workload.ts'
 
 interface RunOptions {
   /** Default: the URLs of all nodes. */
@@ -27,11 +27,12 @@ export class RestartFixture {
   /** The management URLs of all nodes, as the value of `RMQCTL_URL`. */
   readonly urls: string
   readonly #workloads: Workload[] = []
+  readonly cluster: Cluster
+  readonly control: NodeControl
 
-  private constructor(
-    readonly cluster: Cluster,
-    readonly control: NodeControl,
-  ) {
+  private constructor(cluster: Cluster, control: NodeControl) {
+    this.cluster = cluster
+    this.control = control
     this.nodes = cluster.nodes as [Broker, Broker, Broker]
     this.urls = cluster.nodes.map(({url}) => url).join()
   }

@@ -1,7 +1,7 @@
 import {expect} from 'vitest'
-import {callApi} from '../broker/api.js'
-import type {Broker} from '../broker/index.js'
-import {asRmqctl, runRmqctl} from './tools.js'
+import {callApi} from '../broker/api.ts'
+import type {Broker} from '../broker/index.ts'
+import {asRmqctl, runRmqctl} from './tools.ts'
 
 /** Expects that the broker exports the same after `vhosts` have been deleted, and restored from its export. */
 export async function expectToRestore(broker: Broker, vhosts: readonly string[]): Promise<void> {

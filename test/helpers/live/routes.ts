@@ -6,13 +6,13 @@ import {join} from 'node:path'
 
 import {stringify} from 'smol-toml'
 import {expect, onTestFinished} from 'vitest'
-import {omitUndefined} from '../../../src/lib/json.js'
-import {callApi} from '../broker/api.js'
-import type {Broker} from '../broker/index.js'
-import {findMarkedProcesses} from '../broker/processes.js'
-import {scanOutcome, traceEnv} from '../secret_scan.js'
-import {Terminal} from '../terminal.js'
-import {asRmqctl, createToolLink, spawnRmqctl} from './tools.js'
+import {omitUndefined} from '../../../src/lib/json.ts'
+import {callApi} from '../broker/api.ts'
+import type {Broker} from '../broker/index.ts'
+import {findMarkedProcesses} from '../broker/processes.ts'
+import {scanOutcome, traceEnv} from '../secret_scan.ts'
+import {Terminal} from '../terminal.ts'
+import {asRmqctl, createToolLink, spawnRmqctl} from './tools.ts'
 
 export const polling = {timeout: 60_000, interval: 100}
 

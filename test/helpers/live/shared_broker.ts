@@ -1,7 +1,7 @@
 import {inject} from 'vitest'
 
-import {attachBroker, type Broker} from '../broker/index.js'
-import {startNode} from './dedicated_brokers.js'
+import {attachBroker, type Broker} from '../broker/index.ts'
+import {startNode} from './dedicated_brokers.ts'
 
 async function attachOrStart(): Promise<Broker> {
   const info = inject('broker')

@@ -1,6 +1,6 @@
 import {inject} from 'vitest'
 
-import {type Broker, type Cluster, startCluster} from '../broker/index.js'
+import {type Broker, type Cluster, startCluster} from '../broker/index.ts'
 
 let cluster: Promise<Cluster> | undefined
 

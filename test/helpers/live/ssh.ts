@@ -3,10 +3,10 @@ import {mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:
 import {tmpdir} from 'node:os'
 import {delimiter, join} from 'node:path'
 
-import {findFreePorts} from '../broker/ports.js'
-import {findDescendants} from '../broker/processes.js'
-import {requireProgram} from '../programs.js'
-import {startDaemon} from './daemon.js'
+import {findFreePorts} from '../broker/ports.ts'
+import {findDescendants} from '../broker/processes.ts'
+import {requireProgram} from '../programs.ts'
+import {startDaemon} from './daemon.ts'
 
 interface Options {
   /** Names that resolve to 127.0.0.1 on the server only. The default is `mq.internal`. */

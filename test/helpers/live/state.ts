@@ -1,8 +1,8 @@
 import {createHash} from 'node:crypto'
 
-import {callApi} from '../broker/api.js'
-import type {Broker} from '../broker/index.js'
-import {exportWithRabbitmqctl} from './tools.js'
+import {callApi} from '../broker/api.ts'
+import type {Broker} from '../broker/index.ts'
+import {exportWithRabbitmqctl} from './tools.ts'
 
 /** These tests create only objects whose names start with this prefix. */
 export const namePrefix = 'chg'

@@ -1,9 +1,9 @@
 import amqp from 'amqplib'
 import {expect, vi} from 'vitest'
 
-import type {Broker} from '../broker/index.js'
-import {clusterPollOptions} from './nodes.js'
-import {sendRequest} from './requests.js'
+import type {Broker} from '../broker/index.ts'
+import {clusterPollOptions} from './nodes.ts'
+import {sendRequest} from './requests.ts'
 
 /** Queries a queue directly, over AMQP, for its number of ready messages. */
 async function countReady(broker: Broker, vhost: string, queue: string): Promise<number> {

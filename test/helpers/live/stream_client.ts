@@ -29,8 +29,10 @@ export class StreamClient {
   #received = Buffer.alloc(0)
   #correlationId = 0
   readonly #pending: {key: number; resolve: (frame: Buffer) => void}[] = []
+  readonly #socket: Socket
 
-  private constructor(private readonly socket: Socket) {
+  private constructor(socket: Socket) {
+    this.#socket = socket
     socket.on('error', () => {}).on('data', (chunk: Buffer) => this.#onData(chunk))
   }
 
@@ -86,7 +88,7 @@ export class StreamClient {
   }
 
   close(): void {
-    this.socket.destroy()
+    this.#socket.destroy()
   }
 
   async #request(command: keyof typeof commandKeys, ...parts: Buffer[]): Promise<void> {
@@ -98,7 +100,7 @@ export class StreamClient {
 
   #send(command: keyof typeof commandKeys, ...parts: Buffer[]): void {
     const frame = Buffer.concat([encodeUint(commandKeys[command], 2), encodeUint(1, 2), ...parts])
-    this.socket.write(Buffer.concat([encodeUint(frame.length, 4), frame]))
+    this.#socket.write(Buffer.concat([encodeUint(frame.length, 4), frame]))
   }
 
   /** Waits for the next frame with this key. */

@@ -1,7 +1,7 @@
 import {afterAll, afterEach} from 'vitest'
 
-import {describeLastRun} from './last_run.js'
-import {closeProcesses} from './tools.js'
+import {describeLastRun} from './last_run.ts'
+import {closeProcesses} from './tools.ts'
 
 afterEach(({task}) => {
   const [error] = task.result?.errors ?? []

@@ -8,12 +8,12 @@ import {stripVTControlCharacters} from 'node:util'
 import {parse, stringify} from 'lossless-json'
 import {inject, TestRunner} from 'vitest'
 
-import type {Broker, CommandOutcome, ToolOptions} from '../broker/index.js'
-import {PersistentCliPool} from '../broker/persistent_cli.js'
-import {program} from '../paths.js'
-import {runInSharedProcess} from '../persistent_process.js'
-import {assertQuietSuccess, scanOutcome, traceEnv} from '../secret_scan.js'
-import {recordRun} from './last_run.js'
+import type {Broker, CommandOutcome, ToolOptions} from '../broker/index.ts'
+import {PersistentCliPool} from '../broker/persistent_cli.ts'
+import {program} from '../paths.ts'
+import {runInSharedProcess} from '../persistent_process.ts'
+import {assertQuietSuccess, scanOutcome, traceEnv} from '../secret_scan.ts'
+import {recordRun} from './last_run.ts'
 
 /** Erlang 26, which the tools of later versions run on, does not order the keys of a map. */
 const hasOrderedKeys = inject('version') === '3.10.8'

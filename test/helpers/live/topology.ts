@@ -1,9 +1,9 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type Channel, type ChannelModel} from 'amqplib'
 
-import {callApi} from '../broker/api.js'
-import type {Broker, CommandOutcome} from '../broker/index.js'
-import {meetsMinVersion} from '../broker/versions.js'
+import {callApi} from '../broker/api.ts'
+import type {Broker, CommandOutcome} from '../broker/index.ts'
+import {meetsMinVersion} from '../broker/versions.ts'
 
 /** Each layer escapes some of these characters differently. */
 export const specialVhost = 'ä/b "c"'

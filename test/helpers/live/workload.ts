@@ -2,7 +2,7 @@ import {setTimeout as sleep} from 'node:timers/promises'
 
 import amqp, {type ConfirmChannel, type ConsumeMessage} from 'amqplib'
 
-import type {Broker} from '../broker/index.js'
+import type {Broker} from '../broker/index.ts'
 
 export interface WorkloadOptions {
   /** The clients start with the first node, and move to the next one whenever they reconnect. */
@@ -57,8 +57,11 @@ export class Workload {
   #lastDeliveryTime = 0
   #publisher: Client | undefined
   #consumer: Client | undefined
+  readonly options: WorkloadOptions
 
-  constructor(readonly options: WorkloadOptions) {}
+  constructor(options: WorkloadOptions) {
+    this.options = options
+  }
 
   /** Publishes a backlog as fast as possible, and resolves when `count` more messages are confirmed. */
   async fill(count: number): Promise<void> {
@@ -207,12 +210,18 @@ class Client {
   readonly #stopped = new AbortController()
   readonly #running: Promise<void>
   #lastError: unknown
+  readonly #options: WorkloadOptions
+  readonly #work: (channel: ConfirmChannel, signal: AbortSignal) => Promise<void>
+  readonly #delayMs: number
 
   constructor(
-    private readonly options: WorkloadOptions,
-    private readonly work: (channel: ConfirmChannel, signal: AbortSignal) => Promise<void>,
-    private readonly delayMs = reconnectDelayMs,
+    options: WorkloadOptions,
+    work: (channel: ConfirmChannel, signal: AbortSignal) => Promise<void>,
+    delayMs = reconnectDelayMs,
   ) {
+    this.#options = options
+    this.#work = work
+    this.#delayMs = delayMs
     this.#running = this.#run()
   }
 
@@ -226,7 +235,7 @@ class Client {
     const deadline = performance.now() + 120_000
     while (!isMet()) {
       if (performance.now() > deadline)
-        throw new Error(`No confirms from queue "${this.options.queue}"`, {cause: this.#lastError})
+        throw new Error(`No confirms from queue "${this.#options.queue}"`, {cause: this.#lastError})
       await sleep(20)
     }
   }
@@ -236,12 +245,12 @@ class Client {
       await this.#connectAndWork(this.#buildUrl(attempt)).catch((error) => {
         this.#lastError = error
       })
-      await sleep(this.delayMs)
+      await sleep(this.#delayMs)
     }
   }
 
   #buildUrl(attempt: number): string {
-    const {nodes, user, vhost} = this.options
+    const {nodes, user, vhost} = this.#options
     const url = Object.assign(new URL(nodes[attempt % nodes.length]?.amqpUrl ?? ''), user)
     return `${url.href}/${encodeURIComponent(vhost)}?heartbeat=5`
   }
@@ -253,13 +262,13 @@ class Client {
     const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve))
     const onClose = () => closed.abort()
     try {
-      const clientProperties = {connection_name: `workload ${this.options.queue}`}
+      const clientProperties = {connection_name: `workload ${this.#options.queue}`}
       const socketOptions = {noDelay: true, signal: socket.signal, clientProperties}
       const connection = await withTimeout(amqp.connect(url, socketOptions))
       connection.on('error', onClose).on('close', onClose)
       const channel = await withTimeout(connection.createConfirmChannel())
       channel.on('error', onClose).on('close', onClose)
-      await Promise.race([this.work(channel, signal), aborted])
+      await Promise.race([this.#work(channel, signal), aborted])
       // Closing the channel first flushes its acknowledgements.
       await withTimeout(
         channel.close().then(() => connection.close()),

@@ -2,8 +2,8 @@ import {readFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 
 import {describe, expect, it} from 'vitest'
-import {events, greeting, useBuildWithPlugin} from '../../helpers/oclif_plugin.js'
-import {root} from '../../helpers/paths.js'
+import {events, greeting, useBuildWithPlugin} from '../../helpers/oclif_plugin.ts'
+import {root} from '../../helpers/paths.ts'
 
 const {write, spawnRmqctl} = useBuildWithPlugin()
 

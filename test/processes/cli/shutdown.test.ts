@@ -1,8 +1,8 @@
 import {afterEach, describe, expect, it} from 'vitest'
-import {startForwardProxy} from '../../helpers/forward_proxy.js'
-import {runProcess} from '../../helpers/process.js'
-import {Servers} from '../../helpers/servers.js'
-import {writeTemporaryFile} from '../../helpers/stub_broker.js'
+import {startForwardProxy} from '../../helpers/forward_proxy.ts'
+import {runProcess} from '../../helpers/process.ts'
+import {Servers} from '../../helpers/servers.ts'
+import {writeTemporaryFile} from '../../helpers/stub_broker.ts'
 
 const servers = new Servers()
 afterEach(() => servers.close())

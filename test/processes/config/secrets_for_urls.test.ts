@@ -5,9 +5,9 @@ import type {TLSSocket} from 'node:tls'
 
 import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 
-import {CertificateAuthority, readPair} from '../../helpers/certificates.js'
-import {runInSharedProcess} from '../../helpers/persistent_process.js'
-import {Servers} from '../../helpers/servers.js'
+import {CertificateAuthority, readPair} from '../../helpers/certificates.ts'
+import {runInSharedProcess} from '../../helpers/persistent_process.ts'
+import {Servers} from '../../helpers/servers.ts'
 
 const home = mkdtempSync(join(tmpdir(), 'rmqctl-bindings-'))
 const ca = new CertificateAuthority()

@@ -6,9 +6,9 @@ import {dirname, join} from 'node:path'
 import {text} from 'node:stream/consumers'
 
 import {afterEach, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
-import {mainBundle, program} from '../../helpers/paths.js'
-import {Servers} from '../../helpers/servers.js'
-import {startStubBroker} from '../../helpers/stub_broker.js'
+import {mainBundle, program} from '../../helpers/paths.ts'
+import {Servers} from '../../helpers/servers.ts'
+import {startStubBroker} from '../../helpers/stub_broker.ts'
 
 const nobody = 65_534
 const isRoot = process.geteuid?.() === 0

@@ -6,8 +6,8 @@ import {promisify} from 'node:util'
 
 import {expect, it, onTestFinished} from 'vitest'
 
-import {root} from '../../helpers/paths.js'
-import {startStubBroker} from '../../helpers/stub_broker.js'
+import {root} from '../../helpers/paths.ts'
+import {startStubBroker} from '../../helpers/stub_broker.ts'
 
 it('the example command in CONTRIBUTING.md compiles, builds and runs', {timeout: 180_000}, async () => {
   const clone = mkdtempSync(join(tmpdir(), 'rmqctl-example-'))
@@ -39,7 +39,7 @@ it('the example command in CONTRIBUTING.md compiles, builds and runs', {timeout:
   await expect(runNode('node_modules/typescript/bin/tsc', '--project', 'example.json')).resolves.toMatchObject({
     stdout: '',
   })
-  await runNode('--import', 'tsx', 'scripts/build.ts', '--manifest')
+  await runNode('scripts/build.ts', '--manifest')
 
   expect(await runNode('bin/run.cjs', 'count_ready', '--queue', 'invoices')).toEqual({
     stdout: "Counting messages in queue 'invoices' ...\n7\n",

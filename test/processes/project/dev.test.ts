@@ -6,8 +6,8 @@ import {promisify} from 'node:util'
 
 import {expect, it, onTestFinished} from 'vitest'
 
-import {root} from '../../helpers/paths.js'
-import {startStubBroker} from '../../helpers/stub_broker.js'
+import {root} from '../../helpers/paths.ts'
+import {startStubBroker} from '../../helpers/stub_broker.ts'
 
 it('bin/dev.js runs a command in a clone that was never built', {timeout: 180_000}, async () => {
   const clone = mkdtempSync(join(tmpdir(), 'rmqctl-dev-'))
@@ -18,11 +18,9 @@ it('bin/dev.js runs a command in a clone that was never built', {timeout: 180_00
   const {env} = await startStubBroker({'GET /vhosts': [{name: 'orders'}]})
   const args = [join(clone, 'bin/dev.js'), 'list_vhosts', '--silent']
 
-  // The variables give tsx a cache that is deleted with the clone.
-  const temporary = {TMPDIR: clone, TEMP: clone}
   const outcome = await promisify(execFile)(process.execPath, args, {
     cwd: tmpdir(),
-    env: {...env, ...temporary, HOME: clone},
+    env: {...env, HOME: clone},
   })
 
   expect(outcome).toEqual({stdout: 'orders\n', stderr: ''})

@@ -16,7 +16,7 @@ import {pathToFileURL} from 'node:url'
 
 import {describe, expect, it, onTestFinished} from 'vitest'
 
-import {root} from '../../helpers/paths.js'
+import {root} from '../../helpers/paths.ts'
 
 const run = (cwd: string, program: string, ...args: string[]) =>
   execFileSync(program, args, {cwd, encoding: 'utf8', stdio: 'pipe'})

@@ -3,8 +3,8 @@ import {join} from 'node:path'
 
 import {expect, it} from 'vitest'
 
-import {root} from '../../helpers/paths.js'
-import {createProject} from '../../helpers/temporary_project.js'
+import {root} from '../../helpers/paths.ts'
+import {createProject} from '../../helpers/temporary_project.ts'
 
 function runVitest(files: Record<string, string>, options = {}) {
   const reporters = [[join(root, 'test/helpers/summary_reporter.ts'), options]]

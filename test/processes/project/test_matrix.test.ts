@@ -4,9 +4,9 @@ import {join} from 'node:path'
 
 import {describe, expect, it} from 'vitest'
 
-import {readResult, readWorkTree, writeResult} from '../../../scripts/test_results.js'
-import {root} from '../../helpers/paths.js'
-import {createProject} from '../../helpers/temporary_project.js'
+import {readResult, readWorkTree, writeResult} from '../../../scripts/test_results.ts'
+import {root} from '../../helpers/paths.ts'
+import {createProject} from '../../helpers/temporary_project.ts'
 
 const passing = `it('passes', () => {})`
 
@@ -31,7 +31,7 @@ function createMatrix(sources: Record<string, string[]>) {
     write,
     commit,
     run(args: string[] = [], variables = {}) {
-      const command = ['--import', 'tsx', join(root, 'scripts/test_matrix.ts'), ...args]
+      const command = [join(root, 'scripts/test_matrix.ts'), ...args]
       const env = {PATH: process.env.PATH, TMPDIR: process.env.TMPDIR, NO_COLOR: '1', ...variables}
       return spawnSync(process.execPath, command, {cwd: directory, env, encoding: 'utf8'})
     },

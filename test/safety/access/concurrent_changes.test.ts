@@ -1,10 +1,10 @@
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
-import {callApi} from '../../helpers/broker/api.js'
-import {dropRequest, dropResponse, type ProxyHandler, passThrough} from '../../helpers/intercepting_proxy.js'
-import {putBehindProxy} from '../../helpers/live/proxy.js'
-import {getExportedUser, sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {runRmqctl, runRmqctlInNewProcess} from '../../helpers/live/tools.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {dropRequest, dropResponse, type ProxyHandler, passThrough} from '../../helpers/intercepting_proxy.ts'
+import {putBehindProxy} from '../../helpers/live/proxy.ts'
+import {getExportedUser, sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {runRmqctl, runRmqctlInNewProcess} from '../../helpers/live/tools.ts'
 
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 const read = (path: string) =>

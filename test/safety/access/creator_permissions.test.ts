@@ -1,13 +1,13 @@
 import {afterEach, describe, expect, it, onTestFinished} from 'vitest'
-import {callApi} from '../../helpers/broker/api.js'
-import type {Broker} from '../../helpers/broker/index.js'
-import {passThrough} from '../../helpers/intercepting_proxy.js'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {putBehindProxy} from '../../helpers/live/proxy.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
-import {writeTemporaryFile} from '../../helpers/stub_broker.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {passThrough} from '../../helpers/intercepting_proxy.ts'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {putBehindProxy} from '../../helpers/live/proxy.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
+import {writeTemporaryFile} from '../../helpers/stub_broker.ts'
 
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 const listPermissions = () => send('GET', '/vhosts/new/permissions')

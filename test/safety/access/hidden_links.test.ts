@@ -1,6 +1,6 @@
 import {describe, expect, it, onTestFinished} from 'vitest'
-import {passThrough, respondWith} from '../../helpers/intercepting_proxy.js'
-import {runSuggestion} from '../../helpers/live/doctor.js'
+import {passThrough, respondWith} from '../../helpers/intercepting_proxy.ts'
+import {runSuggestion} from '../../helpers/live/doctor.ts'
 import {
   entryPath,
   isCreation,
@@ -16,12 +16,12 @@ import {
   send,
   useOnCallAdministrator,
   vhost,
-} from '../../helpers/live/on_call.js'
-import {putBehindProxy} from '../../helpers/live/proxy.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
-import {createVhost} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {createToolLink} from '../../helpers/live/tools.js'
+} from '../../helpers/live/on_call.ts'
+import {putBehindProxy} from '../../helpers/live/proxy.ts'
+import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.ts'
+import {createVhost} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {createToolLink} from '../../helpers/live/tools.ts'
 
 useOnCallAdministrator()
 

@@ -2,10 +2,10 @@ import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
-import type {StartedBroker} from '../../helpers/broker/index.js'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, createToolLink, evalErlang, runRmqctl} from '../../helpers/live/tools.js'
+import type {StartedBroker} from '../../helpers/broker/index.ts'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, createToolLink, evalErlang, runRmqctl} from '../../helpers/live/tools.ts'
 
 let broker: StartedBroker
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-lockout-'))

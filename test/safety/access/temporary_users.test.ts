@@ -3,11 +3,11 @@ import {readFile} from 'node:fs/promises'
 import type {IncomingMessage} from 'node:http'
 import {setTimeout as sleep} from 'node:timers/promises'
 import {describe, expect, it, onTestFinished} from 'vitest'
-import {passThrough, respondWith} from '../../helpers/intercepting_proxy.js'
-import {openAmqp10} from '../../helpers/live/amqp10_client.js'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {runSuggestion} from '../../helpers/live/doctor.js'
-import {collectOutcome} from '../../helpers/live/fault_proxy.js'
+import {passThrough, respondWith} from '../../helpers/intercepting_proxy.ts'
+import {openAmqp10} from '../../helpers/live/amqp10_client.ts'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {runSuggestion} from '../../helpers/live/doctor.ts'
+import {collectOutcome} from '../../helpers/live/fault_proxy.ts'
 import {
   declareQueue,
   entryPath,
@@ -27,14 +27,14 @@ import {
   spawnOnCall,
   useOnCallAdministrator,
   vhost,
-} from '../../helpers/live/on_call.js'
-import {putBehindProxy} from '../../helpers/live/proxy.js'
-import {drainQueue, fillQueue, fillQueueByExchange, rejectAll} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {createToolLink} from '../../helpers/live/tools.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
-import {writeTemporaryFile} from '../../helpers/stub_broker.js'
+} from '../../helpers/live/on_call.ts'
+import {putBehindProxy} from '../../helpers/live/proxy.ts'
+import {drainQueue, fillQueue, fillQueueByExchange, rejectAll} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {createToolLink} from '../../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
+import {writeTemporaryFile} from '../../helpers/stub_broker.ts'
 
 useOnCallAdministrator()
 

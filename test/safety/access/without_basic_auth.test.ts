@@ -1,7 +1,7 @@
 import {expect, it, onTestFinished} from 'vitest'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {createTokenIssuer} from '../../helpers/live/oauth.js'
-import {runRmqctl} from '../../helpers/live/tools.js'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {createTokenIssuer} from '../../helpers/live/oauth.ts'
+import {runRmqctl} from '../../helpers/live/tools.ts'
 
 it('authenticate_user does not call a right password invalid under management.disable_basic_auth', async () => {
   const issuer = createTokenIssuer()

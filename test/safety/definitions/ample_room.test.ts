@@ -1,8 +1,8 @@
 import {expect} from 'vitest'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
-import {broker} from '../../helpers/live/shared_broker.js'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {it} from '../../helpers/live/isolated_vhost.ts'
+import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
 
 it('a max-length for a quorum queue that has just been filled waits only without ample room', async ({
   isolatedVhost: {vhost, rmqctl, declare},

@@ -1,10 +1,10 @@
 import {expect, it, onTestFinished} from 'vitest'
 
-import type {Broker} from '../../helpers/broker/index.js'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 const toUrl = ({url}: Broker) => url.replace('//', '//guest:guest@')
 

@@ -1,10 +1,10 @@
 import amqp from 'amqplib'
 import {afterAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
 
 const rmqctl = (...args: string[]) => runRmqctl(broker, args, asRmqctl)
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)

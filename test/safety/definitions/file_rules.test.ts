@@ -1,11 +1,11 @@
 import {afterEach, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
-import {callApi} from '../../helpers/broker/api.js'
-import {writeDefinitionsFile as write} from '../../helpers/definitions_file.js'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {writeDefinitionsFile as write} from '../../helpers/definitions_file.ts'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
 
 const rmqctl = (...args: string[]) => runRmqctl(broker, args, asRmqctl)
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)

@@ -1,13 +1,13 @@
 import amqp from 'amqplib'
 import {beforeAll, describe, it} from 'vitest'
 
-import type {Broker} from '../../helpers/broker/index.js'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {runUntil} from '../../helpers/live/interruptions.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {startNodes} from '../../helpers/live/dedicated_brokers.ts'
+import {runUntil} from '../../helpers/live/interruptions.ts'
+import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 const toAbsent = (absent: object) => writeDefinitionsFile(JSON.stringify({rmqctl: {absent}}))
 

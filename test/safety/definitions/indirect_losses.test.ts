@@ -4,12 +4,12 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import amqp from 'amqplib'
 import {afterAll, describe, expect} from 'vitest'
-import {runUntil} from '../../helpers/live/interruptions.js'
-import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue, fillQueueByExchange, rejectAll} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {waitForConsumers, waitForMessages} from '../../helpers/live/statistics.js'
+import {runUntil} from '../../helpers/live/interruptions.ts'
+import {it} from '../../helpers/live/isolated_vhost.ts'
+import {drainQueue, fillQueue, fillQueueByExchange, rejectAll} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {waitForConsumers, waitForMessages} from '../../helpers/live/statistics.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'indirect-'))
 afterAll(() => rmSync(directory, {recursive: true}))

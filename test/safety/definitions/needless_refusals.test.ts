@@ -1,15 +1,15 @@
 // A needless refusal teaches users to pass --allow-data-loss every time.
 import {describe, expect, vi} from 'vitest'
 
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {ids, listJournalNames, runUntil} from '../../helpers/live/interruptions.js'
-import {it} from '../../helpers/live/isolated_vhost.js'
-import {clusterPollOptions} from '../../helpers/live/nodes.js'
-import {drainQueue, fillQueueByExchange, rejectAll} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {waitForMessages} from '../../helpers/live/statistics.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {ids, listJournalNames, runUntil} from '../../helpers/live/interruptions.ts'
+import {it} from '../../helpers/live/isolated_vhost.ts'
+import {clusterPollOptions} from '../../helpers/live/nodes.ts'
+import {drainQueue, fillQueueByExchange, rejectAll} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {waitForMessages} from '../../helpers/live/statistics.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 describe.concurrent('without --allow-data-loss', {timeout: 180_000}, () => {
   it('messages are moved and converted if all queues expire after 28 days', async ({isolatedVhost}) => {

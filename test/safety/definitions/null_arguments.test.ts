@@ -1,11 +1,11 @@
 import amqp, {type ConfirmChannel} from 'amqplib'
 import {afterAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {compareRowsOn} from '../../helpers/live/compare.js'
-import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {compareRowsOn} from '../../helpers/live/compare.ts'
+import {startNodes} from '../../helpers/live/dedicated_brokers.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 const rmqctl = (...args: string[]) => runRmqctl(broker, ['-p', 'nulls', ...args], asRmqctl)
 const refusal = {exitCode: 2, stdout: expect.stringContaining("argument 'tenant' is null")}

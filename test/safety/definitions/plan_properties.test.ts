@@ -1,12 +1,12 @@
 import * as fc from 'fast-check'
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {callApi} from '../../helpers/broker/api.js'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {createVhost} from '../../helpers/live/requests.js'
-import {expectToRestore} from '../../helpers/live/restore.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {createVhost} from '../../helpers/live/requests.ts'
+import {expectToRestore} from '../../helpers/live/restore.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 const vhost = 'properties'
 const seed = Number(process.env.RMQCTL_TEST_SEED ?? 7)

@@ -1,10 +1,10 @@
 import {afterAll, beforeEach, describe, expect, it, vi} from 'vitest'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {runDoctor} from '../../helpers/live/doctor.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {runDoctor} from '../../helpers/live/doctor.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
 
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 

@@ -4,13 +4,13 @@ import {join} from 'node:path'
 import amqp from 'amqplib'
 import {afterAll, afterEach, describe, expect, it} from 'vitest'
 
-import {callApi} from '../../helpers/broker/api.js'
-import {fillQueueByExchange} from '../../helpers/live/queue_messages.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, exportWithRabbitmqctl, runRmqctl, runRmqctlInNewProcess} from '../../helpers/live/tools.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
-import {TcpProxy} from '../../helpers/tcp_proxy.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {fillQueueByExchange} from '../../helpers/live/queue_messages.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {asRmqctl, exportWithRabbitmqctl, runRmqctl, runRmqctlInNewProcess} from '../../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
+import {TcpProxy} from '../../helpers/tcp_proxy.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'provisioning-'))
 afterAll(() => rmSync(directory, {recursive: true}))

@@ -1,10 +1,10 @@
 import {afterAll, beforeAll, expect, it} from 'vitest'
 import {parse} from 'yaml'
 
-import {callApi} from '../../helpers/broker/api.js'
-import {GuideRunner} from '../../helpers/live/guide_runner.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {pages, parseCodeBlocks} from '../../helpers/pages.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {GuideRunner} from '../../helpers/live/guide_runner.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {pages, parseCodeBlocks} from '../../helpers/pages.ts'
 
 const page = pages['docs/guides/definitions.md'] ?? ''
 const guide = new GuideRunner(broker, page)

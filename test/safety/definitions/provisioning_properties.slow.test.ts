@@ -4,10 +4,10 @@ import {join} from 'node:path'
 import * as fc from 'fast-check'
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {callApi} from '../../helpers/broker/api.js'
-import {expectToRestore} from '../../helpers/live/restore.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {expectToRestore} from '../../helpers/live/restore.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'topologies-'))
 afterAll(() => rmSync(directory, {recursive: true}))

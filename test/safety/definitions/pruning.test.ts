@@ -3,11 +3,11 @@ import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 import {afterAll, afterEach, beforeEach, describe, expect, it} from 'vitest'
 
-import {callApi} from '../../helpers/broker/api.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
-import {TcpProxy} from '../../helpers/tcp_proxy.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
+import {TcpProxy} from '../../helpers/tcp_proxy.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'pruning-'))
 afterAll(() => rmSync(directory, {recursive: true}))

@@ -1,9 +1,9 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {callApi} from '../../helpers/broker/api.js'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 const [tenant, neighbour] = ['pattern-tenant', 'pattern-neighbour']
 const queue = `${'a'.repeat(50)}-b`

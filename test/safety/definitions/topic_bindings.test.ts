@@ -1,14 +1,14 @@
 import {once} from 'node:events'
 import {setTimeout as sleep} from 'node:timers/promises'
 import {beforeAll, describe, expect, it, onTestFinished} from 'vitest'
-import type {Broker} from '../../helpers/broker/index.js'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {findRunningPid} from '../../helpers/live/node_control.js'
-import {drainQueue} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
-import {TcpProxy} from '../../helpers/tcp_proxy.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {startNodes} from '../../helpers/live/dedicated_brokers.ts'
+import {findRunningPid} from '../../helpers/live/node_control.ts'
+import {drainQueue} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.ts'
+import {TcpProxy} from '../../helpers/tcp_proxy.ts'
 
 /** Long enough for the broker to start on a request, or to notice that its connection is closed. */
 const handlingTimeMs = 1500

@@ -1,12 +1,12 @@
 import {dirname, join} from 'node:path'
 import {afterEach, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
-import {callApi} from '../../helpers/broker/api.js'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
-import {TcpProxy} from '../../helpers/tcp_proxy.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
+import {TcpProxy} from '../../helpers/tcp_proxy.ts'
 
 const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 

@@ -2,12 +2,12 @@ import {once} from 'node:events'
 import amqp from 'amqplib'
 import {afterAll, expect, it, onTestFinished, vi} from 'vitest'
 
-import {shellJoin} from '../../../src/lib/shell_quote.js'
-import type {Broker} from '../../helpers/broker/index.js'
-import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {applySuggestion, runDoctor, runSuggestion, waitForFinding} from '../../helpers/live/doctor.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
+import {shellJoin} from '../../../src/lib/shell_quote.ts'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {startNodes} from '../../helpers/live/dedicated_brokers.ts'
+import {applySuggestion, runDoctor, runSuggestion, waitForFinding} from '../../helpers/live/doctor.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.ts'
 
 const cluster = await startNodes(3)
 afterAll(() => cluster.stop())

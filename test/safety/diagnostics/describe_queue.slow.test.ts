@@ -1,10 +1,10 @@
 import amqp, {type ConfirmChannel, type Options} from 'amqplib'
 import {beforeAll, expect, it} from 'vitest'
-import type {Broker} from '../../helpers/broker/index.js'
-import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {startNodes} from '../../helpers/live/dedicated_brokers.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
 
 const pollOptions = {timeout: 40_000, interval: 1000}
 const asViewer = {RMQCTL_USERNAME: 'viewer', RMQCTL_PASSWORD: 's3cret'}

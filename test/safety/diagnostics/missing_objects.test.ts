@@ -1,11 +1,11 @@
 import {afterAll, describe, it, vi} from 'vitest'
 
-import {callApi} from '../../helpers/broker/api.js'
-import {applySuggestion, runDoctor, runSuggestion, waitForFinding} from '../../helpers/live/doctor.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {applySuggestion, runDoctor, runSuggestion, waitForFinding} from '../../helpers/live/doctor.ts'
+import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
 
 const send = (method: string, path: string, body?: object) => sendRequest(broker, method, path, body)
 const pollOptions = {timeout: 60_000, interval: 500}

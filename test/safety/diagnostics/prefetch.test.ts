@@ -2,12 +2,12 @@ import {spawn} from 'node:child_process'
 import {fileURLToPath} from 'node:url'
 import amqp from 'amqplib'
 import {afterAll, expect, it, onTestFinished, vi} from 'vitest'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {runDoctor, waitForFinding} from '../../helpers/live/doctor.js'
-import {assertInstalled, python} from '../../helpers/live/python_worker.js'
-import {fillQueue} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {runDoctor, waitForFinding} from '../../helpers/live/doctor.ts'
+import {assertInstalled, python} from '../../helpers/live/python_worker.ts'
+import {fillQueue} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 assertInstalled('celery')
 

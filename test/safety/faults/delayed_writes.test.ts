@@ -1,10 +1,10 @@
 import {beforeAll, describe, expect, inject, it} from 'vitest'
-import {type Case, cases} from '../../compatibility/cases.js'
-import {type Fixture, startFixture} from '../../compatibility/fixture.js'
-import {type Command, listApiCommands, prepareCase, useScratchVhost} from '../../compatibility/prepare.js'
-import {meetsMinVersion} from '../../helpers/broker/versions.js'
-import {InterceptingProxy, passThrough, respondWith} from '../../helpers/intercepting_proxy.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {type Case, cases} from '../../compatibility/cases.ts'
+import {type Fixture, startFixture} from '../../compatibility/fixture.ts'
+import {type Command, listApiCommands, prepareCase, useScratchVhost} from '../../compatibility/prepare.ts'
+import {meetsMinVersion} from '../../helpers/broker/versions.ts'
+import {InterceptingProxy, passThrough, respondWith} from '../../helpers/intercepting_proxy.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 const state = {name: 'healthy', version: inject('version')}
 const commands = (await listApiCommands()).filter(

@@ -3,13 +3,13 @@ import {readFileSync, rmSync} from 'node:fs'
 
 import {afterAll, afterEach, beforeAll, describe, expect, it, vi} from 'vitest'
 
-import {callApi} from '../../helpers/broker/api.js'
-import {CertificateAuthority} from '../../helpers/certificates.js'
-import {InterceptingProxy} from '../../helpers/intercepting_proxy.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {spawnRmqctl} from '../../helpers/live/tools.js'
-import {scanOutcome} from '../../helpers/secret_scan.js'
-import {type Fault, type FaultExpectation, faults} from './faults.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {CertificateAuthority} from '../../helpers/certificates.ts'
+import {InterceptingProxy} from '../../helpers/intercepting_proxy.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {spawnRmqctl} from '../../helpers/live/tools.ts'
+import {scanOutcome} from '../../helpers/secret_scan.ts'
+import {type Fault, type FaultExpectation, faults} from './faults.ts'
 
 type Kind = 'read' | 'change'
 

@@ -1,7 +1,7 @@
 import type {ServerOptions} from 'node:https'
 
-import {type CertificateAuthority, type CertificatePair, readPair} from '../../helpers/certificates.js'
-import * as intercept from '../../helpers/intercepting_proxy.js'
+import {type CertificateAuthority, type CertificatePair, readPair} from '../../helpers/certificates.ts'
+import * as intercept from '../../helpers/intercepting_proxy.ts'
 
 /** The URL and the flags for rmqctl. */
 interface Route {

@@ -1,14 +1,14 @@
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
-import {temporaryObjectName} from '../../../src/operations/temporary.js'
+import {temporaryObjectName} from '../../../src/operations/temporary.ts'
 
-import {callApi} from '../../helpers/broker/api.js'
-import {applySuggestion} from '../../helpers/live/doctor.js'
-import {makeLeaderless} from '../../helpers/live/leaderless_queue.js'
-import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.js'
-import {TcpProxy} from '../../helpers/tcp_proxy.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {applySuggestion} from '../../helpers/live/doctor.ts'
+import {makeLeaderless} from '../../helpers/live/leaderless_queue.ts'
+import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.ts'
+import {TcpProxy} from '../../helpers/tcp_proxy.ts'
 
 const marks = '/parameters/exchange-delete-in-progress/marked'
 

@@ -1,9 +1,9 @@
 import {afterEach, beforeEach, describe, expect, it} from 'vitest'
 
-import {callApi} from '../../helpers/broker/api.js'
-import {InterceptingProxy, passThrough} from '../../helpers/intercepting_proxy.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {runRmqctl} from '../../helpers/live/tools.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {InterceptingProxy, passThrough} from '../../helpers/intercepting_proxy.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {runRmqctl} from '../../helpers/live/tools.ts'
 
 const queue = '/queues/%2F/lost%20responses'
 const name = 'lost responses'

@@ -11,15 +11,15 @@ import {
   InterceptingProxy,
   passThrough,
   respondWith,
-} from '../../helpers/intercepting_proxy.js'
-import {collectOutcome} from '../../helpers/live/fault_proxy.js'
-import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue, fillQueueByExchange, rejectAll} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {waitForDefaultExchangePublisher} from '../../helpers/live/statistics.js'
-import {asRmqctl, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
+} from '../../helpers/intercepting_proxy.ts'
+import {collectOutcome} from '../../helpers/live/fault_proxy.ts'
+import {it} from '../../helpers/live/isolated_vhost.ts'
+import {drainQueue, fillQueue, fillQueueByExchange, rejectAll} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {waitForDefaultExchangePublisher} from '../../helpers/live/statistics.ts'
+import {asRmqctl, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
 
 const ids = Array.from({length: 10}, (_, id) => `${id}`)
 

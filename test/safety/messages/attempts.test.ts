@@ -3,11 +3,11 @@ import amqp from 'amqplib'
 import * as fc from 'fast-check'
 import {describe, vi} from 'vitest'
 
-import {InterceptingProxy} from '../../helpers/intercepting_proxy.js'
-import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue, rejectAll, requeueHead, whileUnacknowledged} from '../../helpers/live/queue_messages.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
+import {InterceptingProxy} from '../../helpers/intercepting_proxy.ts'
+import {it} from '../../helpers/live/isolated_vhost.ts'
+import {drainQueue, fillQueue, rejectAll, requeueHead, whileUnacknowledged} from '../../helpers/live/queue_messages.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
 
 const ids = (count: number) => Array.from({length: count}, (_, id) => `${id}`)
 const sortIds = (list: readonly string[]) => list.toSorted((a, b) => Number(a) - Number(b))

@@ -1,9 +1,9 @@
 import {expect} from 'vitest'
-import {longKeyFields, otherDeliveryMode, toBackupLine, validFields} from '../../helpers/backup_lines.js'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue} from '../../helpers/live/queue_messages.js'
-import {broker} from '../../helpers/live/shared_broker.js'
+import {longKeyFields, otherDeliveryMode, toBackupLine, validFields} from '../../helpers/backup_lines.ts'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {it} from '../../helpers/live/isolated_vhost.ts'
+import {drainQueue} from '../../helpers/live/queue_messages.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
 
 const toFile = (fields: readonly string[]) => writeDefinitionsFile(fields.map((each) => toBackupLine(each)).join(''))
 

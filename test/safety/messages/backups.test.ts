@@ -5,8 +5,8 @@ import {join} from 'node:path'
 import amqp, {type Options} from 'amqplib'
 import {afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 
-import {callApi} from '../../helpers/broker/api.js'
-import type {StartedBroker} from '../../helpers/broker/index.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import type {StartedBroker} from '../../helpers/broker/index.ts'
 import {
   dropRequest,
   dropResponse,
@@ -14,15 +14,15 @@ import {
   type ProxyHandler,
   passThrough,
   respondWith,
-} from '../../helpers/intercepting_proxy.js'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {collectOutcome, FaultProxy} from '../../helpers/live/fault_proxy.js'
-import {drainQueue, fillQueue, rejectAll, requeueHead} from '../../helpers/live/queue_messages.js'
-import {RandomKiller} from '../../helpers/live/random_kills.js'
-import {waitForMessages} from '../../helpers/live/statistics.js'
-import {asRmqctl, evalErlang, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
-import {TcpProxy} from '../../helpers/tcp_proxy.js'
+} from '../../helpers/intercepting_proxy.ts'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {collectOutcome, FaultProxy} from '../../helpers/live/fault_proxy.ts'
+import {drainQueue, fillQueue, rejectAll, requeueHead} from '../../helpers/live/queue_messages.ts'
+import {RandomKiller} from '../../helpers/live/random_kills.ts'
+import {waitForMessages} from '../../helpers/live/statistics.ts'
+import {asRmqctl, evalErlang, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
+import {TcpProxy} from '../../helpers/tcp_proxy.ts'
 
 /** Not the shared one: if a client is killed while it reads messages, the broker keeps a connection that other tests would see. */
 let broker: StartedBroker

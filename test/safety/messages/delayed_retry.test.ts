@@ -1,10 +1,10 @@
 import {describe, vi} from 'vitest'
-import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
+import {it} from '../../helpers/live/isolated_vhost.ts'
+import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
 
 const listIds = (count: number) => Array.from({length: count}, (_, index) => `${index}`)
 const sorted = (ids: string[]) => ids.toSorted((a, b) => Number(a) - Number(b))

@@ -1,9 +1,9 @@
 import {describe, expect} from 'vitest'
 
-import {callApi} from '../../helpers/broker/api.js'
-import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
-import {broker} from '../../helpers/live/shared_broker.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {it} from '../../helpers/live/isolated_vhost.ts'
+import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
 
 const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}`)
 

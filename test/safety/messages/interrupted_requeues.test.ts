@@ -1,12 +1,12 @@
 import {globSync, readFileSync} from 'node:fs'
 import {expect, it, onTestFinished} from 'vitest'
-import {mapConcurrently} from '../../../src/lib/parallel.js'
-import {runUntil} from '../../helpers/live/interruptions.js'
-import {drainQueue, fillQueue, rejectAll} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {waitForMessages} from '../../helpers/live/statistics.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {mapConcurrently} from '../../../src/lib/parallel.ts'
+import {runUntil} from '../../helpers/live/interruptions.ts'
+import {drainQueue, fillQueue, rejectAll} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {waitForMessages} from '../../helpers/live/statistics.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 const counts = {orders: 40, mails: 5, dead: 3}
 const numbers = (count: number) => Array.from({length: count}, (_, index) => `${index}`)

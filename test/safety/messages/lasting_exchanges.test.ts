@@ -1,11 +1,11 @@
 import {describe} from 'vitest'
 
-import {supports} from '../../../src/model/capabilities.js'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {it as isolatedIt} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
+import {supports} from '../../../src/model/capabilities.ts'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {it as isolatedIt} from '../../helpers/live/isolated_vhost.ts'
+import {drainQueue, fillQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
 
 const it = isolatedIt.extend<{logIn: (grant?: object) => Promise<string>; listLasting: () => Promise<string[]>}>({
   /** Adds a policymaker, who cannot read permissions, and returns the option to log in. */

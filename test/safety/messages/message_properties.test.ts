@@ -3,23 +3,23 @@ import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 import {describe, expect, onTestFinished} from 'vitest'
 
-import {supports} from '../../../src/model/capabilities.js'
-import {callApi} from '../../helpers/broker/api.js'
-import {meetsMinVersion} from '../../helpers/broker/versions.js'
-import * as amqp10 from '../../helpers/live/amqp10_client.js'
-import {runUntil} from '../../helpers/live/interruptions.js'
-import {it} from '../../helpers/live/isolated_vhost.js'
+import {supports} from '../../../src/model/capabilities.ts'
+import {callApi} from '../../helpers/broker/api.ts'
+import {meetsMinVersion} from '../../helpers/broker/versions.ts'
+import * as amqp10 from '../../helpers/live/amqp10_client.ts'
+import {runUntil} from '../../helpers/live/interruptions.ts'
+import {it} from '../../helpers/live/isolated_vhost.ts'
 import {
   drainQueue,
   fillQueue,
   fillQueueByExchange,
   publishBinaryId,
   rejectAll,
-} from '../../helpers/live/queue_messages.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
+} from '../../helpers/live/queue_messages.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
 
 const {encodeBinary, encodeDescriptor, encodedNull, encodeList, encodeSmallUlong, encodeString, encodeSymbol} = amqp10
 const encodeMap = (descriptor: number, ...entries: Buffer[]) => {

@@ -1,12 +1,12 @@
 import amqp from 'amqplib'
 import {describe, vi} from 'vitest'
 
-import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue, rejectAll} from '../../helpers/live/queue_messages.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {waitForMessages} from '../../helpers/live/statistics.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
+import {it} from '../../helpers/live/isolated_vhost.ts'
+import {drainQueue, fillQueue, rejectAll} from '../../helpers/live/queue_messages.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {waitForMessages} from '../../helpers/live/statistics.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
 
 const listIds = (count: number) => Array.from({length: count}, (_, index) => `${index}`)
 const deadLetterTo = (queue: string) => ({'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': queue})

@@ -1,11 +1,11 @@
 import {EventEmitter, once} from 'node:events'
 import {describe, expect} from 'vitest'
-import {callApi} from '../../helpers/broker/api.js'
-import {InterceptingProxy, passThrough} from '../../helpers/intercepting_proxy.js'
-import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue, whileUnacknowledged} from '../../helpers/live/queue_messages.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, evalErlang, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {InterceptingProxy, passThrough} from '../../helpers/intercepting_proxy.ts'
+import {it} from '../../helpers/live/isolated_vhost.ts'
+import {drainQueue, fillQueue, whileUnacknowledged} from '../../helpers/live/queue_messages.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {asRmqctl, evalErlang, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.ts'
 
 const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}`)
 

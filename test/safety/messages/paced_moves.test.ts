@@ -1,13 +1,13 @@
 import {once} from 'node:events'
 import {describe, expect} from 'vitest'
 
-import {InterceptingProxy, passThrough} from '../../helpers/intercepting_proxy.js'
-import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue, rejectAll} from '../../helpers/live/queue_messages.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {waitForMessages} from '../../helpers/live/statistics.js'
-import {asRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
+import {InterceptingProxy, passThrough} from '../../helpers/intercepting_proxy.ts'
+import {it} from '../../helpers/live/isolated_vhost.ts'
+import {drainQueue, fillQueue, rejectAll} from '../../helpers/live/queue_messages.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {waitForMessages} from '../../helpers/live/statistics.ts'
+import {asRmqctl, spawnRmqctl} from '../../helpers/live/tools.ts'
 
 const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}`)
 const countShovels = (trace: string) => trace.match(/^PUT \S+\/api\/parameters\/shovel\//gm)?.length

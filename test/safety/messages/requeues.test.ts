@@ -1,15 +1,15 @@
 import {EventEmitter, once} from 'node:events'
 import {describe, expect} from 'vitest'
 
-import {callApi} from '../../helpers/broker/api.js'
-import {delayResponse, InterceptingProxy, passThrough} from '../../helpers/intercepting_proxy.js'
-import {runSuggestion} from '../../helpers/live/doctor.js'
-import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue, rejectAll, whileUnacknowledged} from '../../helpers/live/queue_messages.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {waitForMessages} from '../../helpers/live/statistics.js'
-import {asRmqctl, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {delayResponse, InterceptingProxy, passThrough} from '../../helpers/intercepting_proxy.ts'
+import {runSuggestion} from '../../helpers/live/doctor.ts'
+import {it} from '../../helpers/live/isolated_vhost.ts'
+import {drainQueue, fillQueue, rejectAll, whileUnacknowledged} from '../../helpers/live/queue_messages.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {waitForMessages} from '../../helpers/live/statistics.ts'
+import {asRmqctl, runRmqctl, spawnRmqctl} from '../../helpers/live/tools.ts'
 
 const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}`)
 

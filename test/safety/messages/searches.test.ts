@@ -3,11 +3,11 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, describe} from 'vitest'
 
-import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue, rejectAll, whileUnacknowledged} from '../../helpers/live/queue_messages.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {waitForMessages} from '../../helpers/live/statistics.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
+import {it} from '../../helpers/live/isolated_vhost.ts'
+import {drainQueue, fillQueue, rejectAll, whileUnacknowledged} from '../../helpers/live/queue_messages.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {waitForMessages} from '../../helpers/live/statistics.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'searches-'))
 afterAll(() => rmSync(directory, {recursive: true}))

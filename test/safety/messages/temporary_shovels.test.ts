@@ -1,14 +1,14 @@
 import {beforeAll, describe, expect, it, onTestFinished} from 'vitest'
-import {generateMoveName} from '../../../src/operations/temporary.js'
+import {generateMoveName} from '../../../src/operations/temporary.ts'
 
-import {callApi} from '../../helpers/broker/api.js'
-import type {StartedBroker} from '../../helpers/broker/index.js'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {ids, runUntil} from '../../helpers/live/interruptions.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import type {StartedBroker} from '../../helpers/broker/index.ts'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {ids, runUntil} from '../../helpers/live/interruptions.ts'
+import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
 
 let node: StartedBroker
 beforeAll(async () => {

@@ -1,10 +1,10 @@
 import amqp, {type ConfirmChannel, type Options} from 'amqplib'
 import {describe} from 'vitest'
 
-import {it} from '../../helpers/live/isolated_vhost.js'
-import {drainQueue, fillQueue, rejectAll} from '../../helpers/live/queue_messages.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {waitForMessages} from '../../helpers/live/statistics.js'
+import {it} from '../../helpers/live/isolated_vhost.ts'
+import {drainQueue, fillQueue, rejectAll} from '../../helpers/live/queue_messages.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {waitForMessages} from '../../helpers/live/statistics.ts'
 
 const listIds = (count: number) => Array.from({length: count}, (_, index) => `${index}`)
 

@@ -1,15 +1,15 @@
 import {describe, expect, it} from 'vitest'
 
-import {callApi} from '../../helpers/broker/api.js'
-import type {Broker, Cluster} from '../../helpers/broker/index.js'
-import {FaultProxy} from '../../helpers/live/fault_proxy.js'
-import {makeLeaderless} from '../../helpers/live/leaderless_queue.js'
-import {blue, clusters, green, runMigrate, useClusters} from '../../helpers/live/migration_clusters.js'
-import {findPid} from '../../helpers/live/nodes.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
-import {RandomKiller} from '../../helpers/live/random_kills.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, evalErlang, spawnRmqctl} from '../../helpers/live/tools.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import type {Broker, Cluster} from '../../helpers/broker/index.ts'
+import {FaultProxy} from '../../helpers/live/fault_proxy.ts'
+import {makeLeaderless} from '../../helpers/live/leaderless_queue.ts'
+import {blue, clusters, green, runMigrate, useClusters} from '../../helpers/live/migration_clusters.ts'
+import {findPid} from '../../helpers/live/nodes.ts'
+import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.ts'
+import {RandomKiller} from '../../helpers/live/random_kills.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, evalErlang, spawnRmqctl} from '../../helpers/live/tools.ts'
 
 useClusters()
 

@@ -6,17 +6,17 @@ import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type ConfirmChannel} from 'amqplib'
 import {describe, expect, it, onTestFinished} from 'vitest'
 
-import {callApi} from '../../helpers/broker/api.js'
-import type {Broker} from '../../helpers/broker/index.js'
-import {findFreePorts} from '../../helpers/broker/ports.js'
-import {openAmqp10} from '../../helpers/live/amqp10_client.js'
-import {GuideRunner, toOutputPattern} from '../../helpers/live/guide_runner.js'
-import {blue, configPath, green, runMigrate, useClusters} from '../../helpers/live/migration_clusters.js'
-import {encodeMqttConnect} from '../../helpers/live/mqtt_client.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
-import {pages} from '../../helpers/pages.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {findFreePorts} from '../../helpers/broker/ports.ts'
+import {openAmqp10} from '../../helpers/live/amqp10_client.ts'
+import {GuideRunner, toOutputPattern} from '../../helpers/live/guide_runner.ts'
+import {blue, configPath, green, runMigrate, useClusters} from '../../helpers/live/migration_clusters.ts'
+import {encodeMqttConnect} from '../../helpers/live/mqtt_client.ts'
+import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
+import {pages} from '../../helpers/pages.ts'
 
 const vhost = 'ä shop'
 const v = encodeURIComponent(vhost)
@@ -40,20 +40,22 @@ async function build() {
 /** A program that connects to one of both clusters, and does something there until it is stopped. */
 class App {
   #stop: (() => Promise<void>) | undefined
+  readonly #name: string
+  readonly #work: (channel: ConfirmChannel, isStopped: () => boolean) => Promise<unknown>
 
-  constructor(
-    private readonly name: string,
-    private readonly work: (channel: ConfirmChannel, isStopped: () => boolean) => Promise<unknown>,
-  ) {}
+  constructor(name: string, work: (channel: ConfirmChannel, isStopped: () => boolean) => Promise<unknown>) {
+    this.#name = name
+    this.#work = work
+  }
 
   async startOn({amqpPort}: Broker) {
     const connection = await amqp.connect(`amqp://app:s3cret@127.0.0.1:${amqpPort}/${v}`, {
-      clientProperties: {connection_name: this.name},
+      clientProperties: {connection_name: this.#name},
     })
     const channel = await connection.createConfirmChannel()
     await channel.prefetch(10)
     let isStopped = false
-    const working = this.work(channel, () => isStopped)
+    const working = this.#work(channel, () => isStopped)
     onTestFinished(this.stop)
     this.#stop = async () => {
       this.#stop = undefined

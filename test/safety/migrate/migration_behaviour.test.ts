@@ -1,13 +1,13 @@
 import amqp from 'amqplib'
 import * as fc from 'fast-check'
 import {describe, expect, it} from 'vitest'
-import type {Broker} from '../../helpers/broker/index.js'
-import {blue, configPath, green, runMigrate, useClusters} from '../../helpers/live/migration_clusters.js'
-import {drainQueue} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {waitForConsumers} from '../../helpers/live/statistics.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
-import {observeQueues} from './observed_behaviour.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {blue, configPath, green, runMigrate, useClusters} from '../../helpers/live/migration_clusters.ts'
+import {drainQueue} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {waitForConsumers} from '../../helpers/live/statistics.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
+import {observeQueues} from './observed_behaviour.ts'
 
 useClusters()
 

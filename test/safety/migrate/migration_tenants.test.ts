@@ -1,8 +1,8 @@
 import {beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 
-import {callApi} from '../../helpers/broker/api.js'
-import {blue, green, runMigrate, useClusters} from '../../helpers/live/migration_clusters.js'
-import {createVhost, sendRequest, withUnreadableValue} from '../../helpers/live/requests.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {blue, green, runMigrate, useClusters} from '../../helpers/live/migration_clusters.ts'
+import {createVhost, sendRequest, withUnreadableValue} from '../../helpers/live/requests.ts'
 
 useClusters()
 

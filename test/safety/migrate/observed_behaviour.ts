@@ -1,9 +1,9 @@
 import amqp from 'amqplib'
 import {expect, vi} from 'vitest'
 
-import type {Broker} from '../../helpers/broker/index.js'
-import {drainQueue} from '../../helpers/live/queue_messages.js'
-import {sendRequest} from '../../helpers/live/requests.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {drainQueue} from '../../helpers/live/queue_messages.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
 
 type Settings = Record<string, string | number | undefined>
 

@@ -1,5 +1,5 @@
-import type {JsonObject} from '../../../src/lib/json.js'
-import {queueNames, type Scenario, shortExpiryMs, shortTtlMs} from './scenarios.js'
+import type {JsonObject} from '../../../src/lib/json.ts'
+import {queueNames, type Scenario, shortExpiryMs, shortTtlMs} from './scenarios.ts'
 
 const deadLetterTo = (key: string) => ({'dead-letter-exchange': '', 'dead-letter-routing-key': key})
 const policyFor = (name: string, definition: JsonObject) =>

@@ -1,6 +1,6 @@
-import type {Broker} from '../../helpers/broker/index.js'
-import {runCtl} from '../../helpers/live/nodes.js'
-import {shortExpiryMs} from './scenarios.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {runCtl} from '../../helpers/live/nodes.ts'
+import {shortExpiryMs} from './scenarios.ts'
 
 /** A virtual host in which no message is on its way. */
 export interface Snapshot {

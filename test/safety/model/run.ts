@@ -1,10 +1,10 @@
 import {expect, vi} from 'vitest'
-import type {HttpClient} from '../../../src/client/http/client.js'
-import type {Risk} from '../../../src/model/risks/risk.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {predictRisks} from './predict.js'
-import {type Address, queueNames, type Scenario, shortExpiryMs} from './scenarios.js'
-import {type Testbed, toId} from './testbed.js'
+import type {HttpClient} from '../../../src/client/http/client.ts'
+import type {Risk} from '../../../src/model/risks/risk.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {predictRisks} from './predict.ts'
+import {type Address, queueNames, type Scenario, shortExpiryMs} from './scenarios.ts'
+import {type Testbed, toId} from './testbed.ts'
 
 /** What the model has predicted, and what the broker has done. */
 export interface Outcome {

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
-import type {JsonObject} from '../../../src/lib/json.js'
-import type {Policy} from '../../../src/model/policy.js'
+import type {JsonObject} from '../../../src/lib/json.ts'
+import type {Policy} from '../../../src/model/policy.ts'
 
 export const shortTtlMs = 30
 /** Also the longest delay that a case waits for. */

@@ -1,10 +1,10 @@
 import {connect, type Socket} from 'node:net'
 import {createInterface} from 'node:readline'
 import amqp, {type ChannelModel, type ConfirmChannel} from 'amqplib'
-import {callApi} from '../../helpers/broker/api.js'
-import type {Broker} from '../../helpers/broker/index.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import type {Snapshot} from './probe.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import type {Snapshot} from './probe.ts'
 import {
   type Address,
   type BindingSetup,
@@ -14,7 +14,7 @@ import {
   type QueueSetup,
   queueNames,
   type Setup,
-} from './scenarios.js'
+} from './scenarios.ts'
 
 /** The body of a message is its ID. */
 export const toId = (number: number) => `message${String(number).padStart(3, '0')}`
@@ -47,14 +47,15 @@ export class Testbed {
   readonly #answers: AsyncIterator<string>
   #connection: ChannelModel | undefined
   #channel!: ConfirmChannel
+  readonly node: Broker
+  readonly vhost: string
+  readonly pauseMs: number
 
   /** @param pauseMs the longest TTL to wait for */
-  constructor(
-    readonly node: Broker,
-    probePort: number,
-    readonly vhost: string,
-    readonly pauseMs: number,
-  ) {
+  constructor(node: Broker, probePort: number, vhost: string, pauseMs: number) {
+    this.node = node
+    this.vhost = vhost
+    this.pauseMs = pauseMs
     this.#probe = connect({port: probePort, host: '127.0.0.1', noDelay: true})
     this.#answers = createInterface(this.#probe)[Symbol.asyncIterator]()
   }

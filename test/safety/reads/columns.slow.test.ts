@@ -1,12 +1,12 @@
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
-import type {Broker, Cluster} from '../../helpers/broker/index.js'
-import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {clusterPollOptions, takeDown} from '../../helpers/live/nodes.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {waitForMessages} from '../../helpers/live/statistics.js'
-import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
+import type {Broker, Cluster} from '../../helpers/broker/index.ts'
+import {startNodes} from '../../helpers/live/dedicated_brokers.ts'
+import {clusterPollOptions, takeDown} from '../../helpers/live/nodes.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {waitForMessages} from '../../helpers/live/statistics.ts'
+import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
 
 let cluster: Cluster
 let first: Broker

@@ -1,6 +1,6 @@
 import {expect, it} from 'vitest'
-import {runCtl} from '../../helpers/live/nodes.js'
-import {broker} from '../../helpers/live/shared_broker.js'
+import {runCtl} from '../../helpers/live/nodes.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
 
 // The shared broker is started by `startNode`, like all others in this directory.
 it.each(['collect_statistics_interval', 'quorum_tick_interval'])('the broker has the default %s', async (setting) => {

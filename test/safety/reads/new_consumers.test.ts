@@ -4,10 +4,10 @@ import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
 import {afterAll, describe, it, type TestContext, vi} from 'vitest'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {fillQueue} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {fillQueue} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 // The tests mostly wait for statistics.
 vi.setConfig({maxConcurrency: 7})

@@ -1,10 +1,10 @@
 import amqp from 'amqplib'
 import {beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
-import type {Broker} from '../../helpers/broker/index.js'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.ts'
 
 let broker: Broker
 const useBroker = (...config: string[]) =>

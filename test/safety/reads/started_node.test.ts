@@ -1,6 +1,6 @@
 import {expect, it} from 'vitest'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 it('commands that need statistics report them for a node that has just started', async () => {
   const node = await startNode()

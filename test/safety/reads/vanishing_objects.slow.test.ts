@@ -1,14 +1,14 @@
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it, onTestFinished, vi} from 'vitest'
-import {type Case, cases} from '../../compatibility/cases.js'
-import {sharedVhost, startFixture} from '../../compatibility/fixture.js'
-import {type Command, listApiCommands, prepareCase} from '../../compatibility/prepare.js'
-import {callApi} from '../../helpers/broker/api.js'
-import type {CommandOutcome} from '../../helpers/broker/index.js'
-import {InterceptingProxy, type UpstreamResponse} from '../../helpers/intercepting_proxy.js'
-import {clusterPollOptions} from '../../helpers/live/nodes.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.js'
+import {type Case, cases} from '../../compatibility/cases.ts'
+import {sharedVhost, startFixture} from '../../compatibility/fixture.ts'
+import {type Command, listApiCommands, prepareCase} from '../../compatibility/prepare.ts'
+import {callApi} from '../../helpers/broker/api.ts'
+import type {CommandOutcome} from '../../helpers/broker/index.ts'
+import {InterceptingProxy, type UpstreamResponse} from '../../helpers/intercepting_proxy.ts'
+import {clusterPollOptions} from '../../helpers/live/nodes.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.ts'
 
 vi.setConfig({testTimeout: 900_000, hookTimeout: 300_000})
 

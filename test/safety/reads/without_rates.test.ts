@@ -1,12 +1,12 @@
 import amqp from 'amqplib'
 import {beforeAll, describe, expect, it} from 'vitest'
 
-import type {Broker} from '../../helpers/broker/index.js'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {runDoctor} from '../../helpers/live/doctor.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {runDoctor} from '../../helpers/live/doctor.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 let broker: Broker
 beforeAll(async () => {

@@ -3,13 +3,13 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import amqp, {type ConfirmChannel} from 'amqplib'
 import {afterAll, beforeAll, describe, inject, test, vi} from 'vitest'
-import {callApi} from '../../helpers/broker/api.js'
+import {callApi} from '../../helpers/broker/api.ts'
 
-import type {StartedBroker} from '../../helpers/broker/index.js'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import type {StartedBroker} from '../../helpers/broker/index.ts'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 const isVersion3 = inject('version').startsWith('3.')
 /** A policy key that makes quorum queues ignore the whole policy. */

@@ -1,9 +1,9 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 import {beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
-import type {Broker, Cluster} from '../../helpers/broker/index.js'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {startNode, startNodes} from '../../helpers/live/dedicated_brokers.js'
+import type {Broker, Cluster} from '../../helpers/broker/index.ts'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {startNode, startNodes} from '../../helpers/live/dedicated_brokers.ts'
 import {
   createConsumedQueue,
   getConnectionLimit,
@@ -12,12 +12,12 @@ import {
   readConfirmation,
   runUntil,
   startConsumer,
-} from '../../helpers/live/interruptions.js'
-import {findPid, restartShovelPlugins, runCtl} from '../../helpers/live/nodes.js'
-import {createTokenIssuer} from '../../helpers/live/oauth.js'
-import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.js'
+} from '../../helpers/live/interruptions.ts'
+import {findPid, restartShovelPlugins, runCtl} from '../../helpers/live/nodes.ts'
+import {createTokenIssuer} from '../../helpers/live/oauth.ts'
+import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, evalErlang, runRmqctl} from '../../helpers/live/tools.ts'
 
 const issuer = createTokenIssuer()
 let cluster: Cluster

@@ -1,18 +1,18 @@
 import {beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
-import type {Broker, Cluster} from '../../helpers/broker/index.js'
-import {startNodes} from '../../helpers/live/dedicated_brokers.js'
+import type {Broker, Cluster} from '../../helpers/broker/index.ts'
+import {startNodes} from '../../helpers/live/dedicated_brokers.ts'
 import {
   createConsumedQueue,
   getConnectionLimit,
   ids,
   listJournalNames,
   runUntil,
-} from '../../helpers/live/interruptions.js'
-import {clusterPollOptions, takeDown} from '../../helpers/live/nodes.js'
-import {drainQueue} from '../../helpers/live/queue_messages.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+} from '../../helpers/live/interruptions.ts'
+import {clusterPollOptions, takeDown} from '../../helpers/live/nodes.ts'
+import {drainQueue} from '../../helpers/live/queue_messages.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 let cluster: Cluster
 let first: Broker

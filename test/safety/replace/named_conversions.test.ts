@@ -1,10 +1,10 @@
 import amqp from 'amqplib'
 import {describe} from 'vitest'
 
-import {it} from '../../helpers/live/isolated_vhost.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {waitForConsumers} from '../../helpers/live/statistics.js'
+import {it} from '../../helpers/live/isolated_vhost.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {waitForConsumers} from '../../helpers/live/statistics.ts'
 
 describe.concurrent('convert_queues QUEUE, whose client would get 406', () => {
   it.for([

@@ -1,14 +1,14 @@
 import {beforeAll, describe, expect, it} from 'vitest'
 
-import {generateMoveName} from '../../../src/operations/temporary.js'
-import type {Broker} from '../../helpers/broker/index.js'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {ids, runUntil, startConsumer} from '../../helpers/live/interruptions.js'
-import {clusterPollOptions} from '../../helpers/live/nodes.js'
-import {drainQueue, fillQueueByExchange, requeueHead} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {generateMoveName} from '../../../src/operations/temporary.ts'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {ids, runUntil, startConsumer} from '../../helpers/live/interruptions.ts'
+import {clusterPollOptions} from '../../helpers/live/nodes.ts'
+import {drainQueue, fillQueueByExchange, requeueHead} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 let broker: Broker
 beforeAll(async () => {

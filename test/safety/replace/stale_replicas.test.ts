@@ -1,13 +1,13 @@
 import {beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
-import type {Broker} from '../../helpers/broker/index.js'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {startNodes} from '../../helpers/live/dedicated_brokers.js'
-import {ids, runUntil} from '../../helpers/live/interruptions.js'
-import {clusterPollOptions, runCtl, takeDown} from '../../helpers/live/nodes.js'
-import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {startNodes} from '../../helpers/live/dedicated_brokers.ts'
+import {ids, runUntil} from '../../helpers/live/interruptions.ts'
+import {clusterPollOptions, runCtl, takeDown} from '../../helpers/live/nodes.ts'
+import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 let first: Broker
 let third: Broker

@@ -2,11 +2,11 @@ import {setTimeout as sleep} from 'node:timers/promises'
 import {Client} from '@stomp/stompjs'
 import {TCPWrapper} from '@stomp/tcp-wrapper'
 import {expect, it, onTestFinished} from 'vitest'
-import {findFreePorts} from '../../helpers/broker/ports.js'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {drainQueue} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {findFreePorts} from '../../helpers/broker/ports.ts'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {drainQueue} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 it('a conversion blocks a STOMP publisher, and keeps its confirmed messages', {timeout: 240_000}, async () => {
   const [{amqp: port = 0} = {}] = await findFreePorts(1)

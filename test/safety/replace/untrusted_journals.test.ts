@@ -1,10 +1,10 @@
 import {afterEach, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
-import {checksumOf, type Journal} from '../../../src/operations/replace/journal.js'
-import type {Broker} from '../../helpers/broker/index.js'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {applySuggestion} from '../../helpers/live/doctor.js'
+import {checksumOf, type Journal} from '../../../src/operations/replace/journal.ts'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {applySuggestion} from '../../helpers/live/doctor.ts'
 import {
   createConsumedQueue,
   getConnectionLimit,
@@ -12,11 +12,11 @@ import {
   listJournalNames,
   readConfirmation,
   runUntil,
-} from '../../helpers/live/interruptions.js'
-import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest, withUnreadableValue} from '../../helpers/live/requests.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
-import {isVersionAtLeast} from '../../helpers/live/version.js'
+} from '../../helpers/live/interruptions.ts'
+import {drainQueue, fillQueueByExchange} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest, withUnreadableValue} from '../../helpers/live/requests.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
+import {isVersionAtLeast} from '../../helpers/live/version.ts'
 
 let broker: Broker
 /** The same broker, for a policymaker whose only virtual host is `team`. */

@@ -2,8 +2,8 @@ import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
 import {expect, onTestFinished} from 'vitest'
 
-import type {Broker} from '../../helpers/broker/index.js'
-import {drainQueue} from '../../helpers/live/queue_messages.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {drainQueue} from '../../helpers/live/queue_messages.ts'
 
 /**
  * Asserts that each confirmed message of a stopped client was either consumed or is in its queue, and drains the queue.
@@ -34,13 +34,16 @@ export class Worker {
   #isStopped = false
   #running: Promise<void> | undefined
   #nextId = 0
+  readonly #port: number
+  readonly #vhost: string
+  readonly #shouldDeclare: boolean
 
   /** @param shouldDeclare whether it declares its queue, without a type, on every connection */
-  constructor(
-    private readonly port: number,
-    private readonly vhost: string,
-    private readonly shouldDeclare = false,
-  ) {}
+  constructor(port: number, vhost: string, shouldDeclare = false) {
+    this.#port = port
+    this.#vhost = vhost
+    this.#shouldDeclare = shouldDeclare
+  }
 
   async start() {
     this.#running = this.#run()
@@ -65,7 +68,7 @@ export class Worker {
 
   async #work() {
     const connection = await amqp.connect(
-      `amqp://worker:s3cret@127.0.0.1:${this.port}/${encodeURIComponent(this.vhost)}`,
+      `amqp://worker:s3cret@127.0.0.1:${this.#port}/${encodeURIComponent(this.#vhost)}`,
       {
         clientProperties: {connection_name: 'worker'},
       },
@@ -74,7 +77,7 @@ export class Worker {
     connection.on('error', () => {})
     const channel = await connection.createConfirmChannel()
     channel.on('error', () => {})
-    if (this.shouldDeclare) await channel.assertQueue(this.queue)
+    if (this.#shouldDeclare) await channel.assertQueue(this.queue)
     await channel.prefetch(20)
     await channel.consume(this.queue, (message) => {
       if (!message) return

@@ -1,8 +1,8 @@
 import {afterAll, afterEach, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import type {Broker} from '../../helpers/broker/index.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {RestartFixture} from '../../helpers/live/restart_fixture.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {RestartFixture} from '../../helpers/live/restart_fixture.ts'
 
 // test/cluster/rolling_restart/ has all other refusals and failures. Each test here needs those before it.
 describe('rolling_restart of three nodes under load', {timeout: 900_000}, () => {

@@ -1,10 +1,10 @@
 import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
-import type {Broker} from '../../helpers/broker/index.js'
-import {takeDown} from '../../helpers/live/nodes.js'
-import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.js'
-import {createVhost, sendRequest} from '../../helpers/live/requests.js'
-import {RestartFixture} from '../../helpers/live/restart_fixture.js'
-import {asRmqctl, normalizeStderr, runRmqctl} from '../../helpers/live/tools.js'
+import type {Broker} from '../../helpers/broker/index.ts'
+import {takeDown} from '../../helpers/live/nodes.ts'
+import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.ts'
+import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
+import {RestartFixture} from '../../helpers/live/restart_fixture.ts'
+import {asRmqctl, normalizeStderr, runRmqctl} from '../../helpers/live/tools.ts'
 
 const ids = Array.from({length: 1000}, (_, id) => `${id}`)
 

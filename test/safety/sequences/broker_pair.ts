@@ -1,10 +1,10 @@
 import amqp from 'amqplib'
 import {expect} from 'vitest'
 
-import type {Broker, CommandOutcome} from '../../helpers/broker/index.js'
-import {sortJsonKeys} from '../../helpers/live/compare.js'
-import {createToolLink, exportWithRabbitmqctl, runRabbitmqctl, runRmqctl} from '../../helpers/live/tools.js'
-import {normalizeDefinitions, normalizeOutput} from './differences.js'
+import type {Broker, CommandOutcome} from '../../helpers/broker/index.ts'
+import {sortJsonKeys} from '../../helpers/live/compare.ts'
+import {createToolLink, exportWithRabbitmqctl, runRabbitmqctl, runRmqctl} from '../../helpers/live/tools.ts'
+import {normalizeDefinitions, normalizeOutput} from './differences.ts'
 
 /** A command line that only reads. */
 export interface Read {
@@ -26,10 +26,13 @@ export type Client = {connection: amqp.ChannelModel; channel: amqp.ConfirmChanne
 export class BrokerPair {
   readonly counts = {steps: 0, waits: 0}
 
-  constructor(
-    readonly reference: Broker,
-    readonly subject: Broker,
-  ) {}
+  readonly reference: Broker
+  readonly subject: Broker
+
+  constructor(reference: Broker, subject: Broker) {
+    this.reference = reference
+    this.subject = subject
+  }
 
   get brokers() {
     return [this.reference, this.subject]

@@ -1,5 +1,5 @@
 /** Every difference between the tools that the sequences tolerate. */
-import {sortJsonKeys} from '../../helpers/live/compare.js'
+import {sortJsonKeys} from '../../helpers/live/compare.ts'
 
 /** rmqctl sorts rows, and rabbitmqctl does not. */
 export const normalizeOutput = (stdout: string): string[] => stdout.split('\n').sort()

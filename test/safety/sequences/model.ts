@@ -1,4 +1,4 @@
-import type {Client} from './broker_pair.js'
+import type {Client} from './broker_pair.ts'
 
 /** What the steps need to know to be valid. The expected results come from rabbitmqctl, not from the model. */
 export interface Model {

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check'
-import {type ResourceName, selectFields} from '../../../src/client/data_sources.js'
-import {hasStaleCounts, totalFields} from '../../../src/model/queue_counts.js'
-import type {Read} from './broker_pair.js'
-import {type Model, passwords, typeOf, usernames} from './model.js'
+import {type ResourceName, selectFields} from '../../../src/client/data_sources.ts'
+import {hasStaleCounts, totalFields} from '../../../src/model/queue_counts.ts'
+import type {Read} from './broker_pair.ts'
+import {type Model, passwords, typeOf, usernames} from './model.ts'
 
 /** Chooses a command line for the virtual host of a step, and the state after it. */
 export type Reader = fc.Arbitrary<(vhost: string, model: Model) => Read>

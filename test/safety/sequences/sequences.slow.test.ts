@@ -1,9 +1,9 @@
 import * as fc from 'fast-check'
 import {expect, it} from 'vitest'
 
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {BrokerPair} from './broker_pair.js'
-import {reset, steps} from './steps.js'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {BrokerPair} from './broker_pair.ts'
+import {reset, steps} from './steps.ts'
 
 const minStepCount = Number(process.env.RMQCTL_TEST_STEPS ?? 60)
 const firstSeed = Number(process.env.RMQCTL_TEST_SEED ?? Date.now() % 1e6)

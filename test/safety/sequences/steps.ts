@@ -1,12 +1,12 @@
 import type {ConfirmChannel} from 'amqplib'
 import * as fc from 'fast-check'
 import {expect} from 'vitest'
-import {hasStaleCounts} from '../../../src/model/queue_counts.js'
+import {hasStaleCounts} from '../../../src/model/queue_counts.ts'
 
-import {evalErlang} from '../../helpers/live/tools.js'
-import type {BrokerPair} from './broker_pair.js'
-import {type Model, passwords, queueNames, typeOf, usernames, type VhostModel, vhostNames} from './model.js'
-import {type Reader, readers} from './reads.js'
+import {evalErlang} from '../../helpers/live/tools.ts'
+import type {BrokerPair} from './broker_pair.ts'
+import {type Model, passwords, queueNames, typeOf, usernames, type VhostModel, vhostNames} from './model.ts'
+import {type Reader, readers} from './reads.ts'
 
 /** The random values of a step. Each action uses some of them. */
 const operands = fc.record({

@@ -3,12 +3,12 @@ import {join} from 'node:path'
 
 import {afterAll, beforeAll, describe, expect, inject, it, vi} from 'vitest'
 
-import type {Broker, StartedBroker} from '../../helpers/broker/index.js'
-import {startNode} from '../../helpers/live/dedicated_brokers.js'
-import {getConnectionLimit} from '../../helpers/live/interruptions.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {asRmqctl, runRmqctlInNewProcess} from '../../helpers/live/tools.js'
-import {readSample} from '../../helpers/stored_samples.js'
+import type {Broker, StartedBroker} from '../../helpers/broker/index.ts'
+import {startNode} from '../../helpers/live/dedicated_brokers.ts'
+import {getConnectionLimit} from '../../helpers/live/interruptions.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {asRmqctl, runRmqctlInNewProcess} from '../../helpers/live/tools.ts'
+import {readSample} from '../../helpers/stored_samples.ts'
 
 interface Named {
   name: string

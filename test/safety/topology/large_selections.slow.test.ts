@@ -1,11 +1,11 @@
 import amqp from 'amqplib'
 import {afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 
-import {callApi} from '../../helpers/broker/api.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
-import {TcpProxy} from '../../helpers/tcp_proxy.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
+import {TcpProxy} from '../../helpers/tcp_proxy.ts'
 
 const vhost = 'thousands'
 const all = {configure: '.*', write: '.*', read: '.*'}

@@ -1,11 +1,11 @@
 import {setTimeout} from 'node:timers/promises'
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
-import {callApi} from '../../helpers/broker/api.js'
-import {InterceptingProxy} from '../../helpers/intercepting_proxy.js'
-import {sendRequest} from '../../helpers/live/requests.js'
-import {broker} from '../../helpers/live/shared_broker.js'
-import {asRmqctl, runRmqctl} from '../../helpers/live/tools.js'
+import {callApi} from '../../helpers/broker/api.ts'
+import {InterceptingProxy} from '../../helpers/intercepting_proxy.ts'
+import {sendRequest} from '../../helpers/live/requests.ts'
+import {broker} from '../../helpers/live/shared_broker.ts'
+import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'
 
 const vhost = 'selected'
 const all = {configure: '.*', write: '.*', read: '.*'}

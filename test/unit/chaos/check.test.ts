@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-import {diffDefinitions, findLosses, readClaim, type Tally, tally} from '../../chaos/check.js'
-import {planRound} from '../../chaos/plan.js'
-import {type Definitions, defineTopology} from '../../chaos/topology.js'
+import {diffDefinitions, findLosses, readClaim, type Tally, tally} from '../../chaos/check.ts'
+import {planRound} from '../../chaos/plan.ts'
+import {type Definitions, defineTopology} from '../../chaos/topology.ts'
 
 type Ids = Record<string, string[]>
 const toHistory = (confirmed: Ids, delivered: Ids) => ({

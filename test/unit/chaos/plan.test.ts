@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-import {formatRepeatCommand, parseOptions} from '../../chaos/options.js'
-import {faultNames, listFaults, operationNames, planRound, type Scale} from '../../chaos/plan.js'
-import {atWrite, soonAfter} from '../../chaos/trigger.js'
+import {formatRepeatCommand, parseOptions} from '../../chaos/options.ts'
+import {faultNames, listFaults, operationNames, planRound, type Scale} from '../../chaos/plan.ts'
+import {atWrite, soonAfter} from '../../chaos/trigger.ts'
 
 const planRounds = (seed: number, count: number, scale: Partial<Scale> = {}) =>
   Array.from({length: count}, (_, index) => planRound(seed, index + 1, scale))

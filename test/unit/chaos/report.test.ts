@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest'
-import {formatSummary, type RoundResult} from '../../chaos/report.js'
+import {formatSummary, type RoundResult} from '../../chaos/report.ts'
 
 const counts = {confirmed: 1000, lost: 0, lostByBroker: 0, unreachable: 0, duplicated: 0}
 const uncounted: RoundResult = {

@@ -1,9 +1,9 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {useFakeClock} from '../../helpers/clock.js'
-import {createMessages} from '../../helpers/fake_broker.js'
-import {FakeDirectory, fullAccess} from '../../helpers/fake_directory.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {run, runAs} from '../../helpers/run.js'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {createMessages} from '../../helpers/fake_broker.ts'
+import {FakeDirectory, fullAccess} from '../../helpers/fake_directory.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {run, runAs} from '../../helpers/run.ts'
 
 mockNetwork()
 

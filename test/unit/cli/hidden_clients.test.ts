@@ -1,9 +1,9 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {useFakeClock} from '../../helpers/clock.js'
-import {createMessages} from '../../helpers/fake_broker.js'
-import {FakeDirectory} from '../../helpers/fake_directory.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {run, withStreams} from '../../helpers/run.js'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {createMessages} from '../../helpers/fake_broker.ts'
+import {FakeDirectory} from '../../helpers/fake_directory.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {run, withStreams} from '../../helpers/run.ts'
 
 mockNetwork()
 

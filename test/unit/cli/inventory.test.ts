@@ -3,13 +3,13 @@ import {join} from 'node:path'
 
 import {Command} from '@oclif/core/command'
 import {describe, expect, it} from 'vitest'
-import {ApiCommand} from '../../../src/cli/base/api.js'
-import {ListCommand} from '../../../src/cli/base/list.js'
-import {connectionFlags, generalFlags, ignoredFlags, tableFlags} from '../../../src/cli/parser/flags.js'
-import {blockNetwork} from '../../helpers/network.js'
-import {root} from '../../helpers/paths.js'
-import {run} from '../../helpers/run.js'
-import {manifest} from '../../helpers/sources.js'
+import {ApiCommand} from '../../../src/cli/base/api.ts'
+import {ListCommand} from '../../../src/cli/base/list.ts'
+import {connectionFlags, generalFlags, ignoredFlags, tableFlags} from '../../../src/cli/parser/flags.ts'
+import {blockNetwork} from '../../helpers/network.ts'
+import {root} from '../../helpers/paths.ts'
+import {run} from '../../helpers/run.ts'
+import {manifest} from '../../helpers/sources.ts'
 
 blockNetwork()
 

@@ -1,11 +1,11 @@
 import {dirname} from 'node:path'
 import {describe, expect, it} from 'vitest'
 
-import {management, mockOverview} from '../../helpers/management.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {run, runAs} from '../../helpers/run.js'
-import {manifest} from '../../helpers/sources.js'
-import {writeTemporaryFile} from '../../helpers/stub_broker.js'
+import {management, mockOverview} from '../../helpers/management.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {run, runAs} from '../../helpers/run.ts'
+import {manifest} from '../../helpers/sources.ts'
+import {writeTemporaryFile} from '../../helpers/stub_broker.ts'
 
 mockNetwork()
 

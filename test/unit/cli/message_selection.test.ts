@@ -1,10 +1,10 @@
 import {existsSync, readFileSync} from 'node:fs'
 import {beforeEach, describe, expect, it} from 'vitest'
-import {useFakeClock} from '../../helpers/clock.js'
-import {createMessages, FakeBroker} from '../../helpers/fake_broker.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {run} from '../../helpers/run.js'
-import {writeTemporaryFile} from '../../helpers/stub_broker.js'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {createMessages, FakeBroker} from '../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {run} from '../../helpers/run.ts'
+import {writeTemporaryFile} from '../../helpers/stub_broker.ts'
 
 mockNetwork()
 

@@ -1,8 +1,8 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {FakeBroker} from '../../helpers/fake_broker.js'
-import {notFound} from '../../helpers/management.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {run, withStreams} from '../../helpers/run.js'
+import {FakeBroker} from '../../helpers/fake_broker.ts'
+import {notFound} from '../../helpers/management.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {run, withStreams} from '../../helpers/run.ts'
 
 mockNetwork()
 

@@ -1,9 +1,9 @@
 import {expect, it} from 'vitest'
 
-import {management} from '../../helpers/management.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {commands} from '../../helpers/node_commands.js'
-import {run} from '../../helpers/run.js'
+import {management} from '../../helpers/management.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {commands} from '../../helpers/node_commands.ts'
+import {run} from '../../helpers/run.ts'
 
 mockNetwork()
 

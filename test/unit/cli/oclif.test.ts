@@ -5,10 +5,10 @@ import {join} from 'node:path'
 import {runCommand} from '@oclif/test'
 import {afterEach, beforeEach, describe, expect, it, vi} from 'vitest'
 
-import {createManifest, formatManifest} from '../../../scripts/manifest.js'
-import {greeting, useBuildWithPlugin} from '../../helpers/oclif_plugin.js'
-import {root} from '../../helpers/paths.js'
-import {startStubBroker} from '../../helpers/stub_broker.js'
+import {createManifest, formatManifest} from '../../../scripts/manifest.ts'
+import {greeting, useBuildWithPlugin} from '../../helpers/oclif_plugin.ts'
+import {root} from '../../helpers/paths.ts'
+import {startStubBroker} from '../../helpers/stub_broker.ts'
 
 const {directory, write, writePlugin, spawnRmqctl} = useBuildWithPlugin()
 

@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest'
-import {runStep} from '../../../src/cli/via/run.js'
+import {runStep} from '../../../src/cli/via/run.ts'
 
 const runScript = (script: string, timeoutMs = 50_000) =>
   runStep({RMQCTL_PASSWORD: 's3cret', KEPT: 'yes'}, [process.execPath, '-e', script], '--exec', timeoutMs)

@@ -3,9 +3,9 @@ import {once} from 'node:events'
 import type {Readable, Writable} from 'node:stream'
 
 import {afterEach, beforeEach, describe, expect, it} from 'vitest'
-import {brokerHeaders} from '../../helpers/connections.js'
-import {program} from '../../helpers/paths.js'
-import {Servers} from '../../helpers/servers.js'
+import {brokerHeaders} from '../../helpers/connections.ts'
+import {program} from '../../helpers/paths.ts'
+import {Servers} from '../../helpers/servers.ts'
 
 const servers = new Servers()
 afterEach(() => servers.close())

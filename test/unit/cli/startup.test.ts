@@ -14,10 +14,10 @@ import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 
 import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
-import {brokerHeaders} from '../../helpers/connections.js'
-import {mainBundle, program} from '../../helpers/paths.js'
-import {Servers} from '../../helpers/servers.js'
-import {runVia} from '../../helpers/via.js'
+import {brokerHeaders} from '../../helpers/connections.ts'
+import {mainBundle, program} from '../../helpers/paths.ts'
+import {Servers} from '../../helpers/servers.ts'
+import {runVia} from '../../helpers/via.ts'
 
 /** Writes what a program has loaded by its end: the files, and the modules of Node.js. */
 const recorder = `

@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
-import {amqpConnectionColumns} from '../../../src/cli/views/connections.js'
-import {findColumn, readCell} from '../../../src/output/columns.js'
-import {management} from '../../helpers/management.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {run, runAs, withStreams} from '../../helpers/run.js'
+import {amqpConnectionColumns} from '../../../src/cli/views/connections.ts'
+import {findColumn, readCell} from '../../../src/output/columns.ts'
+import {management} from '../../helpers/management.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {run, runAs, withStreams} from '../../helpers/run.ts'
 
 mockNetwork()
 

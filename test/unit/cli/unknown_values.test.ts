@@ -1,12 +1,12 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {parseSelection} from '../../../src/cli/views/conditions.js'
-import {amqpConnectionColumns} from '../../../src/cli/views/connections.js'
-import {queueColumns} from '../../../src/cli/views/queues.js'
-import ListNodes from '../../../src/commands/list_nodes.js'
-import {useFakeClock} from '../../helpers/clock.js'
-import {management} from '../../helpers/management.js'
-import {mockNetwork, omittedQueues} from '../../helpers/network.js'
-import {run, withStreams} from '../../helpers/run.js'
+import {parseSelection} from '../../../src/cli/views/conditions.ts'
+import {amqpConnectionColumns} from '../../../src/cli/views/connections.ts'
+import {queueColumns} from '../../../src/cli/views/queues.ts'
+import ListNodes from '../../../src/commands/list_nodes.ts'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {management} from '../../helpers/management.ts'
+import {mockNetwork, omittedQueues} from '../../helpers/network.ts'
+import {run, withStreams} from '../../helpers/run.ts'
 
 mockNetwork()
 beforeEach(() => void useFakeClock())

@@ -1,12 +1,12 @@
 import {dirname, join} from 'node:path'
 import {describe, expect, it} from 'vitest'
 
-import {fillTemplate} from '../../../src/config/via_template.js'
-import {shellJoin} from '../../../src/lib/shell_quote.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {simulateWindows} from '../../helpers/platform.js'
-import {run, runAs} from '../../helpers/run.js'
-import {writeTemporaryFile} from '../../helpers/stub_broker.js'
+import {fillTemplate} from '../../../src/config/via_template.ts'
+import {shellJoin} from '../../../src/lib/shell_quote.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {simulateWindows} from '../../helpers/platform.ts'
+import {run, runAs} from '../../helpers/run.ts'
+import {writeTemporaryFile} from '../../helpers/stub_broker.ts'
 
 mockNetwork()
 simulateWindows()

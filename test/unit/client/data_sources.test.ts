@@ -1,11 +1,11 @@
 import {describe, expect, it} from 'vitest'
-import {findByClient} from '../../../src/client/api/connections/index.js'
-import {listQueuesWithCounts} from '../../../src/client/api/consumers.js'
-import {readsStatistics} from '../../../src/client/data_sources.js'
-import {HttpClient} from '../../../src/client/http/client.js'
-import {addQueueHistories, type QueueSnapshot} from '../../../src/operations/snapshot/history.js'
-import {useFakeClock} from '../../helpers/clock.js'
-import {FakeBroker} from '../../helpers/fake_broker.js'
+import {findByClient} from '../../../src/client/api/connections/index.ts'
+import {listQueuesWithCounts} from '../../../src/client/api/consumers.ts'
+import {readsStatistics} from '../../../src/client/data_sources.ts'
+import {HttpClient} from '../../../src/client/http/client.ts'
+import {addQueueHistories, type QueueSnapshot} from '../../../src/operations/snapshot/history.ts'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {FakeBroker} from '../../helpers/fake_broker.ts'
 import {
   management,
   mockConnections,
@@ -16,13 +16,13 @@ import {
   mockWhoami,
   notFound,
   origin,
-} from '../../helpers/management.js'
-import {connectToMock} from '../../helpers/mock_client.js'
-import {mockNetwork, useSettledStatistics, withHealthyBroker} from '../../helpers/network.js'
-import {fakeServers} from '../../helpers/nock_bridge.js'
-import {mockQueueSources} from '../../helpers/queue_sources.js'
-import {run, runAs} from '../../helpers/run.js'
-import {createSettings} from '../../helpers/settings.js'
+} from '../../helpers/management.ts'
+import {connectToMock} from '../../helpers/mock_client.ts'
+import {mockNetwork, useSettledStatistics, withHealthyBroker} from '../../helpers/network.ts'
+import {fakeServers} from '../../helpers/nock_bridge.ts'
+import {mockQueueSources} from '../../helpers/queue_sources.ts'
+import {run, runAs} from '../../helpers/run.ts'
+import {createSettings} from '../../helpers/settings.ts'
 
 mockNetwork()
 useSettledStatistics()

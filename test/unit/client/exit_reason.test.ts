@@ -1,5 +1,5 @@
 import {expect, it} from 'vitest'
-import {withoutValues} from '../../../src/client/exit_reason.js'
+import {withoutValues} from '../../../src/client/exit_reason.ts'
 
 it.each(['"failed to connect to source"', 'econnrefused', '{shutdown,{error,nxdomain}}'])('keeps %s', (reason) => {
   expect(withoutValues(reason)).toBe(reason)

@@ -1,10 +1,10 @@
 import {describe, expect, it} from 'vitest'
-import {matchBinding} from '../../../src/model/binding_match.js'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {FakeBroker} from '../../helpers/fake_broker.js'
-import {management} from '../../helpers/management.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {run} from '../../helpers/run.js'
+import {matchBinding} from '../../../src/model/binding_match.ts'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {FakeBroker} from '../../helpers/fake_broker.ts'
+import {management} from '../../helpers/management.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {run} from '../../helpers/run.ts'
 
 mockNetwork()
 

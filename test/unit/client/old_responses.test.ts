@@ -1,6 +1,6 @@
 import {expect, it} from 'vitest'
-import {normalizeResponse} from '../../../src/client/old_responses.js'
-import {countsFromStatistics} from '../../../src/model/queue.js'
+import {normalizeResponse} from '../../../src/client/old_responses.ts'
+import {countsFromStatistics} from '../../../src/model/queue.ts'
 
 const classic = {type: 'classic', [countsFromStatistics]: 'always'}
 

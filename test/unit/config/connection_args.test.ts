@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {toConnectionArgs} from '../../../src/config/connection_args.js'
+import {toConnectionArgs} from '../../../src/config/connection_args.ts'
 
 describe('the connection options for a suggested command', () => {
   it.each([

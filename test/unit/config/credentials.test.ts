@@ -3,11 +3,11 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {afterAll, describe, expect, it} from 'vitest'
-import type {Target} from '../../../src/client/http/options.js'
-import type {ConnectionFlags} from '../../../src/config/layers.js'
-import {resolveSettings} from '../../../src/config/resolve.js'
-import {CertificateAuthority} from '../../helpers/certificates.js'
-import {createTestContext} from '../../helpers/context.js'
+import type {Target} from '../../../src/client/http/options.ts'
+import type {ConnectionFlags} from '../../../src/config/layers.ts'
+import {resolveSettings} from '../../../src/config/resolve.ts'
+import {CertificateAuthority} from '../../helpers/certificates.ts'
+import {createTestContext} from '../../helpers/context.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-credentials-'))
 const ca = new CertificateAuthority()

@@ -4,11 +4,11 @@ import {join} from 'node:path'
 
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 
-import {HttpClient} from '../../../src/client/http/client.js'
-import {resolveSettings} from '../../../src/config/resolve.js'
-import {brokerHeaders} from '../../helpers/connections.js'
-import {createTestContext} from '../../helpers/context.js'
-import {findUnusedPort, Servers} from '../../helpers/servers.js'
+import {HttpClient} from '../../../src/client/http/client.ts'
+import {resolveSettings} from '../../../src/config/resolve.ts'
+import {brokerHeaders} from '../../helpers/connections.ts'
+import {createTestContext} from '../../helpers/context.ts'
+import {findUnusedPort, Servers} from '../../helpers/servers.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-bindings-'))
 writeFileSync(join(directory, 'secret'), 's3cret\n')

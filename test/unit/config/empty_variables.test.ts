@@ -1,10 +1,10 @@
 import {stringify} from 'smol-toml'
 import {beforeEach, describe, expect, it} from 'vitest'
 
-import {useConfigFile} from '../../helpers/config_file.js'
-import {management, origin} from '../../helpers/management.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {runAs} from '../../helpers/run.js'
+import {useConfigFile} from '../../helpers/config_file.ts'
+import {management, origin} from '../../helpers/management.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {runAs} from '../../helpers/run.ts'
 
 mockNetwork()
 const config = useConfigFile()

@@ -2,7 +2,7 @@ import {hostname} from 'node:os'
 
 import {describe, expect, it} from 'vitest'
 
-import {qualifyNodeName} from '../../../src/config/node_name.js'
+import {qualifyNodeName} from '../../../src/config/node_name.ts'
 
 describe('a node name', () => {
   it('gets the short name of this host if it has no host', () => {

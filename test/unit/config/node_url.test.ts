@@ -3,11 +3,11 @@ import {hostname, networkInterfaces} from 'node:os'
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
 
-import type {ConnectionFlags} from '../../../src/config/layers.js'
-import {resolveSettings} from '../../../src/config/resolve.js'
-import {createTestContext} from '../../helpers/context.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {runAs} from '../../helpers/run.js'
+import type {ConnectionFlags} from '../../../src/config/layers.ts'
+import {resolveSettings} from '../../../src/config/resolve.ts'
+import {createTestContext} from '../../helpers/context.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {runAs} from '../../helpers/run.ts'
 
 mockNetwork()
 const run = (env: NodeJS.ProcessEnv, line: string) => runAs('rmqctl', env, ...line.split(' '))

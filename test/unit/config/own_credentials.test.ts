@@ -1,10 +1,10 @@
 import {dirname, join} from 'node:path'
 import {expect, it} from 'vitest'
-import {listOwnCredentials} from '../../../src/config/own_credentials.js'
-import {createTestContext} from '../../helpers/context.js'
-import {origin} from '../../helpers/management.js'
-import {createSettings} from '../../helpers/settings.js'
-import {writeTemporaryFile} from '../../helpers/stub_broker.js'
+import {listOwnCredentials} from '../../../src/config/own_credentials.ts'
+import {createTestContext} from '../../helpers/context.ts'
+import {origin} from '../../helpers/management.ts'
+import {createSettings} from '../../helpers/settings.ts'
+import {writeTemporaryFile} from '../../helpers/stub_broker.ts'
 
 it("lists every file that may hold rmqctl's credentials", async () => {
   const config = writeTemporaryFile('config.toml', '[eu]\npassword_file = "eu.txt"\n')

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {createFlagLayer, type SourcedValue} from '../../../src/config/layers.js'
-import {findProxy} from '../../../src/config/proxies.js'
+import {createFlagLayer, type SourcedValue} from '../../../src/config/layers.ts'
+import {findProxy} from '../../../src/config/proxies.ts'
 
 const proxy = 'http://proxy:3128'
 

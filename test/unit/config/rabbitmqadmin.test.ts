@@ -3,14 +3,14 @@ import {tmpdir} from 'node:os'
 import {join, resolve} from 'node:path'
 
 import {afterAll, afterEach, describe, expect, it, vi} from 'vitest'
-import {loadConfiguration} from '../../../src/cli/rabbitmqadmin/configuration.js'
-import {openConnection} from '../../../src/cli/rabbitmqadmin/connection.js'
-import type {Target} from '../../../src/client/http/options.js'
-import {resolveSettings} from '../../../src/config/resolve.js'
-import {CertificateAuthority, readPair} from '../../helpers/certificates.js'
-import {brokerHeaders} from '../../helpers/connections.js'
-import {createTestContext} from '../../helpers/context.js'
-import {Servers} from '../../helpers/servers.js'
+import {loadConfiguration} from '../../../src/cli/rabbitmqadmin/configuration.ts'
+import {openConnection} from '../../../src/cli/rabbitmqadmin/connection.ts'
+import type {Target} from '../../../src/client/http/options.ts'
+import {resolveSettings} from '../../../src/config/resolve.ts'
+import {CertificateAuthority, readPair} from '../../helpers/certificates.ts'
+import {brokerHeaders} from '../../helpers/connections.ts'
+import {createTestContext} from '../../helpers/context.ts'
+import {Servers} from '../../helpers/servers.ts'
 
 const home = mkdtempSync(join(tmpdir(), 'rmqctl-admin-'))
 const ca = new CertificateAuthority()

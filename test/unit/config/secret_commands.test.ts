@@ -3,9 +3,9 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {afterAll, describe, expect, it} from 'vitest'
-import {resolveSettings} from '../../../src/config/resolve.js'
-import {ToolError} from '../../../src/lib/errors.js'
-import {createTestContext} from '../../helpers/context.js'
+import {resolveSettings} from '../../../src/config/resolve.ts'
+import {ToolError} from '../../../src/lib/errors.ts'
+import {createTestContext} from '../../helpers/context.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-commands-'))
 afterAll(() => rmSync(directory, {recursive: true}))

@@ -3,12 +3,12 @@ import {devNull, hostname, tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {afterAll, describe, expect, it} from 'vitest'
-import {Login} from '../../../src/client/http/login.js'
-import type {ConnectionFlags} from '../../../src/config/layers.js'
-import {resolveSettings, type Settings} from '../../../src/config/resolve.js'
-import {ToolError} from '../../../src/lib/errors.js'
-import {CertificateAuthority} from '../../helpers/certificates.js'
-import {createTestContext} from '../../helpers/context.js'
+import {Login} from '../../../src/client/http/login.ts'
+import type {ConnectionFlags} from '../../../src/config/layers.ts'
+import {resolveSettings, type Settings} from '../../../src/config/resolve.ts'
+import {ToolError} from '../../../src/lib/errors.ts'
+import {CertificateAuthority} from '../../helpers/certificates.ts'
+import {createTestContext} from '../../helpers/context.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-settings-'))
 const ca = new CertificateAuthority()

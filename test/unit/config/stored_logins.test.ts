@@ -1,12 +1,12 @@
 import {expect, it} from 'vitest'
-import {createFlagLayer} from '../../../src/config/layers.js'
-import {parseIssuer} from '../../../src/config/oauth/settings.js'
-import {SingleSignOn} from '../../../src/config/oauth/single_sign_on.js'
-import {resolveSettings} from '../../../src/config/resolve.js'
-import {createTestContext} from '../../helpers/context.js'
-import {mockDiscovery, useSingleSignOn} from '../../helpers/issuer.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {runAs} from '../../helpers/run.js'
+import {createFlagLayer} from '../../../src/config/layers.ts'
+import {parseIssuer} from '../../../src/config/oauth/settings.ts'
+import {SingleSignOn} from '../../../src/config/oauth/single_sign_on.ts'
+import {resolveSettings} from '../../../src/config/resolve.ts'
+import {createTestContext} from '../../helpers/context.ts'
+import {mockDiscovery, useSingleSignOn} from '../../helpers/issuer.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {runAs} from '../../helpers/run.ts'
 
 mockNetwork()
 

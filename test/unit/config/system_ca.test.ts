@@ -2,11 +2,11 @@ import {readFileSync, rmSync} from 'node:fs'
 import tls from 'node:tls'
 
 import {afterAll, describe, expect, it, onTestFinished} from 'vitest'
-import {readSystemCa} from '../../../src/config/system_ca.js'
-import {CertificateAuthority, readPair} from '../../helpers/certificates.js'
-import {brokerHeaders} from '../../helpers/connections.js'
-import {runProcess} from '../../helpers/process.js'
-import {Servers} from '../../helpers/servers.js'
+import {readSystemCa} from '../../../src/config/system_ca.ts'
+import {CertificateAuthority, readPair} from '../../helpers/certificates.ts'
+import {brokerHeaders} from '../../helpers/connections.ts'
+import {runProcess} from '../../helpers/process.ts'
+import {Servers} from '../../helpers/servers.ts'
 
 const ca = new CertificateAuthority()
 const pem = readFileSync(ca.cert, 'utf8').trim()

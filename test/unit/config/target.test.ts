@@ -4,13 +4,13 @@ import {join} from 'node:path'
 import {stringify} from 'smol-toml'
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 
-import {findSetting, type SettingKey, settingKeys} from '../../../src/config/layers.js'
-import {readLayers} from '../../../src/config/sources.js'
-import {useConfigFile} from '../../helpers/config_file.js'
-import {brokerHeaders} from '../../helpers/connections.js'
-import {createTestContext} from '../../helpers/context.js'
-import {runShared} from '../../helpers/process.js'
-import {findUnusedPort, Servers} from '../../helpers/servers.js'
+import {findSetting, type SettingKey, settingKeys} from '../../../src/config/layers.ts'
+import {readLayers} from '../../../src/config/sources.ts'
+import {useConfigFile} from '../../helpers/config_file.ts'
+import {brokerHeaders} from '../../helpers/connections.ts'
+import {createTestContext} from '../../helpers/context.ts'
+import {runShared} from '../../helpers/process.ts'
+import {findUnusedPort, Servers} from '../../helpers/servers.ts'
 
 const config = useConfigFile()
 

@@ -3,10 +3,10 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {afterAll, describe, expect, it} from 'vitest'
-import {loadTls} from '../../../src/config/tls.js'
-import {ConfigError} from '../../../src/lib/errors.js'
-import {CertificateAuthority, encryptKey} from '../../helpers/certificates.js'
-import {createTestContext} from '../../helpers/context.js'
+import {loadTls} from '../../../src/config/tls.ts'
+import {ConfigError} from '../../../src/lib/errors.ts'
+import {CertificateAuthority, encryptKey} from '../../helpers/certificates.ts'
+import {createTestContext} from '../../helpers/context.ts'
 
 const ca = new CertificateAuthority()
 const client = ca.sign('client', 'DNS:client')

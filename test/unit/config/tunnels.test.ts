@@ -7,12 +7,12 @@ import {join} from 'node:path'
 import {stringify} from 'smol-toml'
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 
-import {isRunning} from '../../../src/lib/processes.js'
-import {CertificateAuthority, readPair} from '../../helpers/certificates.js'
-import {useConfigFile} from '../../helpers/config_file.js'
-import {brokerHeaders} from '../../helpers/connections.js'
-import {runShared} from '../../helpers/process.js'
-import {Servers} from '../../helpers/servers.js'
+import {isRunning} from '../../../src/lib/processes.ts'
+import {CertificateAuthority, readPair} from '../../helpers/certificates.ts'
+import {useConfigFile} from '../../helpers/config_file.ts'
+import {brokerHeaders} from '../../helpers/connections.ts'
+import {runShared} from '../../helpers/process.ts'
+import {Servers} from '../../helpers/servers.ts'
 
 const config = useConfigFile()
 const servers = new Servers()

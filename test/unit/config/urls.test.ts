@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-import {createFlagLayer} from '../../../src/config/layers.js'
-import {parseUrl} from '../../../src/config/urls.js'
-import {UsageError} from '../../../src/lib/errors.js'
+import {createFlagLayer} from '../../../src/config/layers.ts'
+import {parseUrl} from '../../../src/config/urls.ts'
+import {UsageError} from '../../../src/lib/errors.ts'
 
 const read = (text: string) => parseUrl(text, createFlagLayer({url: [text]}))
 

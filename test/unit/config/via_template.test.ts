@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-import {createFlagLayer} from '../../../src/config/layers.js'
-import {fillTemplate, hasNodePlaceholder, parseTemplate} from '../../../src/config/via_template.js'
-import {ToolError} from '../../../src/lib/errors.js'
+import {createFlagLayer} from '../../../src/config/layers.ts'
+import {fillTemplate, hasNodePlaceholder, parseTemplate} from '../../../src/config/via_template.ts'
+import {ToolError} from '../../../src/lib/errors.ts'
 
 const parse = (value: string) => parseTemplate({value, source: '--via', layer: createFlagLayer({via: value})})
 const placeholders = {node: 'rabbit@mq1', host: 'mq1'}

@@ -2,12 +2,12 @@ import {readdirSync, readFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {expect, it} from 'vitest'
 
-import {checkExecutable, spawnProgram} from '../../../src/config/executables.js'
-import {redactSecrets} from '../../../src/lib/redact.js'
-import {shellSplit} from '../../../src/lib/shell_split.js'
-import {root} from '../../helpers/paths.js'
-import {simulateWindows} from '../../helpers/platform.js'
-import {writeTemporaryFile} from '../../helpers/stub_broker.js'
+import {checkExecutable, spawnProgram} from '../../../src/config/executables.ts'
+import {redactSecrets} from '../../../src/lib/redact.ts'
+import {shellSplit} from '../../../src/lib/shell_split.ts'
+import {root} from '../../helpers/paths.ts'
+import {simulateWindows} from '../../helpers/platform.ts'
+import {writeTemporaryFile} from '../../helpers/stub_broker.ts'
 
 simulateWindows()
 

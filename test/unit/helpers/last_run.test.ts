@@ -1,6 +1,6 @@
 import {expect, it} from 'vitest'
 
-import {describeLastRun, recordRun} from '../../helpers/live/last_run.js'
+import {describeLastRun, recordRun} from '../../helpers/live/last_run.ts'
 
 it('describes the last run of a test, without secrets', ({task}) => {
   expect(describeLastRun(task)).toBeUndefined()

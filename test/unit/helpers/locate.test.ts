@@ -13,12 +13,12 @@ import {dirname, join} from 'node:path'
 
 import {afterEach, beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 
-import {installOnce} from '../../helpers/broker/cache.js'
-import {createDebianChroot} from '../../helpers/broker/chroot.js'
-import {InstallationNotFound, locateInstallation} from '../../helpers/broker/locate.js'
-import {getCacheDirectory, type Machine} from '../../helpers/broker/machine.js'
-import type {ClusterSettings} from '../../helpers/broker/plan.js'
-import type {BrokerVersion} from '../../helpers/broker/versions.js'
+import {installOnce} from '../../helpers/broker/cache.ts'
+import {createDebianChroot} from '../../helpers/broker/chroot.ts'
+import {InstallationNotFound, locateInstallation} from '../../helpers/broker/locate.ts'
+import {getCacheDirectory, type Machine} from '../../helpers/broker/machine.ts'
+import type {ClusterSettings} from '../../helpers/broker/plan.ts'
+import type {BrokerVersion} from '../../helpers/broker/versions.ts'
 
 let root: string
 let machine: Machine

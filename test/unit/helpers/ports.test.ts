@@ -1,6 +1,6 @@
 import {expect, it} from 'vitest'
 
-import {findFreePorts} from '../../helpers/broker/ports.js'
+import {findFreePorts} from '../../helpers/broker/ports.ts'
 
 it('never offers a port twice, even if no node listens on it', async () => {
   const ports: number[] = []

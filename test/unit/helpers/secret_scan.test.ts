@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
 
-import {management} from '../../helpers/management.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {run, runAs} from '../../helpers/run.js'
-import {assertNoSecrets, findSecret, scanOutcome} from '../../helpers/secret_scan.js'
+import {management} from '../../helpers/management.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {run, runAs} from '../../helpers/run.ts'
+import {assertNoSecrets, findSecret, scanOutcome} from '../../helpers/secret_scan.ts'
 
 mockNetwork()
 

@@ -1,6 +1,6 @@
 import {expect, it} from 'vitest'
 
-import {compareBytes, selectByteComparator} from '../../../src/lib/byte_order.js'
+import {compareBytes, selectByteComparator} from '../../../src/lib/byte_order.ts'
 
 const texts = [
   '',

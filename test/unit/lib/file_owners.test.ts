@@ -17,12 +17,12 @@ import {
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
-import {orderEndpoints} from '../../../src/config/endpoint_order.js'
-import {createProfileLayer} from '../../../src/config/layers.js'
-import {findOwnershipProblem} from '../../../src/lib/file_owners.js'
-import {mockFiles} from '../../helpers/file_system.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {runAs} from '../../helpers/run.js'
+import {orderEndpoints} from '../../../src/config/endpoint_order.ts'
+import {createProfileLayer} from '../../../src/config/layers.ts'
+import {findOwnershipProblem} from '../../../src/lib/file_owners.ts'
+import {mockFiles} from '../../helpers/file_system.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {runAs} from '../../helpers/run.ts'
 
 mockNetwork()
 

@@ -3,7 +3,7 @@ import os from 'node:os'
 
 import {afterEach, describe, expect, it, vi} from 'vitest'
 
-import {findFallbackHome} from '../../../src/lib/home_directory.js'
+import {findFallbackHome} from '../../../src/lib/home_directory.ts'
 
 const failWith = (code: string) => () => {
   throw Object.assign(new Error(code), {code})

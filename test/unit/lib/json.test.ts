@@ -1,9 +1,9 @@
 import * as fc from 'fast-check'
 import {describe, expect, it} from 'vitest'
 
-import {Float} from '../../../src/lib/float.js'
-import {isSameJson, parse, stringify, tryParse} from '../../../src/lib/json.js'
-import {parseUserJson} from '../../../src/lib/user_json.js'
+import {Float} from '../../../src/lib/float.ts'
+import {isSameJson, parse, stringify, tryParse} from '../../../src/lib/json.ts'
+import {parseUserJson} from '../../../src/lib/user_json.ts'
 
 describe('json', () => {
   const cases: Array<[string, unknown]> = [

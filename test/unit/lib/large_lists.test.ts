@@ -1,10 +1,10 @@
 import {describe, expect, it} from 'vitest'
 
-import type {ReceivedMessage} from '../../../src/client/api/messages/index.js'
-import {termToString} from '../../../src/lib/erlang/parse.js'
-import {RecoveryBuffer} from '../../../src/operations/messages/backup/recovery_buffer.js'
-import {formatCodeBlock} from '../../../src/output/formatters/markdown.js'
-import {measureColumns} from '../../../src/output/layout.js'
+import type {ReceivedMessage} from '../../../src/client/api/messages/index.ts'
+import {termToString} from '../../../src/lib/erlang/parse.ts'
+import {RecoveryBuffer} from '../../../src/operations/messages/backup/recovery_buffer.ts'
+import {formatCodeBlock} from '../../../src/output/formatters/markdown.ts'
+import {measureColumns} from '../../../src/output/layout.ts'
 
 /** V8's default stack has room for about 125,000 arguments. */
 const count = 250_000

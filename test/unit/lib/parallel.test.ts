@@ -2,7 +2,7 @@ import {setImmediate} from 'node:timers/promises'
 
 import {describe, expect, it} from 'vitest'
 
-import {awaitAll, awaitInOrder, concurrency, consumeConcurrently, Mutex} from '../../../src/lib/parallel.js'
+import {awaitAll, awaitInOrder, concurrency, consumeConcurrently, Mutex} from '../../../src/lib/parallel.ts'
 
 describe('concurrent writes', () => {
   it('inParallel starts nothing after an error, and rejects when nothing is in flight', async () => {

@@ -1,18 +1,18 @@
 import {Script} from 'node:vm'
 import {describe, expect, it, onTestFinished, vi} from 'vitest'
-import {matchBinding} from '../../../src/model/binding_match.js'
+import {matchBinding} from '../../../src/model/binding_match.ts'
 import {
   compileBytePattern,
   compileBytePatterns,
   compileFilterPattern,
   isValidBytePattern,
-} from '../../../src/model/byte_pattern.js'
-import {resolveEffectivePolicy} from '../../../src/model/effective_policy.js'
-import type {NamedPolicy} from '../../../src/model/policy.js'
-import type {Queue} from '../../../src/model/queue.js'
-import {findChangeRisks} from '../../../src/model/risks/changes.js'
-import {Routing} from '../../../src/model/routing.js'
-import {VhostState} from '../../../src/model/vhost_state.js'
+} from '../../../src/model/byte_pattern.ts'
+import {resolveEffectivePolicy} from '../../../src/model/effective_policy.ts'
+import type {NamedPolicy} from '../../../src/model/policy.ts'
+import type {Queue} from '../../../src/model/queue.ts'
+import {findChangeRisks} from '../../../src/model/risks/changes.ts'
+import {Routing} from '../../../src/model/routing.ts'
+import {VhostState} from '../../../src/model/vhost_state.ts'
 
 const name = `${'a'.repeat(50)}-b`
 const times = <T>(length: number, create: (index: number) => T) => Array.from({length}, (_, index) => create(index))

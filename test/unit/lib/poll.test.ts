@@ -1,8 +1,8 @@
 import {describe, expect, it, vi} from 'vitest'
 
-import {clock} from '../../../src/lib/clock.js'
-import {isDefined, poll} from '../../../src/lib/poll.js'
-import {useFakeClock} from '../../helpers/clock.js'
+import {clock} from '../../../src/lib/clock.ts'
+import {isDefined, poll} from '../../../src/lib/poll.ts'
+import {useFakeClock} from '../../helpers/clock.ts'
 
 /** Freezes the clock, and returns an attempt whose result is the time at which it is made. */
 function setUp() {

@@ -1,7 +1,7 @@
 import {execFileSync} from 'node:child_process'
 import {describe, expect, it} from 'vitest'
 
-import {posixJoin} from '../../../src/lib/shell_quote.js'
+import {posixJoin} from '../../../src/lib/shell_quote.ts'
 
 describe('shell arguments', () => {
   it('get quotes only if a shell would change them', () => {

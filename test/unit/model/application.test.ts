@@ -1,5 +1,5 @@
 import {expect, it} from 'vitest'
-import {formatApplication} from '../../../src/model/application.js'
+import {formatApplication} from '../../../src/model/application.ts'
 
 it.each([
   ['10.0.0.5', 'billing (10.0.0.5, 2 connections)'],

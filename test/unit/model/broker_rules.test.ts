@@ -1,10 +1,10 @@
 import {describe, expect, it} from 'vitest'
-import type {JsonObject} from '../../../src/lib/json.js'
-import {findArrivalRisks} from '../../../src/model/risks/arrivals.js'
-import {findChangeRisks} from '../../../src/model/risks/changes.js'
-import {findRefusal} from '../../../src/model/risks/exemptions.js'
-import {findExchangeRisks} from '../../../src/model/risks/routes.js'
-import {VhostState} from '../../../src/model/vhost_state.js'
+import type {JsonObject} from '../../../src/lib/json.ts'
+import {findArrivalRisks} from '../../../src/model/risks/arrivals.ts'
+import {findChangeRisks} from '../../../src/model/risks/changes.ts'
+import {findRefusal} from '../../../src/model/risks/exemptions.ts'
+import {findExchangeRisks} from '../../../src/model/risks/routes.ts'
+import {VhostState} from '../../../src/model/vhost_state.ts'
 
 /** The definition of the policy of each object. */
 type Settings = Record<string, JsonObject>

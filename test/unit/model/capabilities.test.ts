@@ -1,9 +1,9 @@
 import nock from 'nock'
 import {describe, expect, it, onTestFinished} from 'vitest'
 
-import * as versions from '../../../src/client/api/versions.js'
-import {HttpClient} from '../../../src/client/http/client.js'
-import {HttpError, MissingFromApi, StatisticsDisabled, UnsupportedFeature} from '../../../src/lib/errors.js'
+import * as versions from '../../../src/client/api/versions.ts'
+import {HttpClient} from '../../../src/client/http/client.ts'
+import {HttpError, MissingFromApi, StatisticsDisabled, UnsupportedFeature} from '../../../src/lib/errors.ts'
 import {
   type Capability,
   describeMissing,
@@ -14,10 +14,10 @@ import {
   sortVersions,
   supports,
   type Versions,
-} from '../../../src/model/capabilities.js'
-import {management, mockOverview, notFound, origin} from '../../helpers/management.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {createSettings} from '../../helpers/settings.js'
+} from '../../../src/model/capabilities.ts'
+import {management, mockOverview, notFound, origin} from '../../helpers/management.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {createSettings} from '../../helpers/settings.ts'
 
 mockNetwork()
 

@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
-import type {JsonObject} from '../../../src/lib/json.js'
-import type {Queue} from '../../../src/model/queue.js'
-import {countOf} from '../../../src/model/queue_counts.js'
-import {findChangeRisks} from '../../../src/model/risks/changes.js'
-import {VhostState} from '../../../src/model/vhost_state.js'
+import type {JsonObject} from '../../../src/lib/json.ts'
+import type {Queue} from '../../../src/model/queue.ts'
+import {countOf} from '../../../src/model/queue_counts.ts'
+import {findChangeRisks} from '../../../src/model/risks/changes.ts'
+import {VhostState} from '../../../src/model/vhost_state.ts'
 
 /** What a queue of this type loses if its policy changes. */
 function lossFrom(before: JsonObject, after: JsonObject, extra: Partial<Queue> = {}, version = '4.0.5') {

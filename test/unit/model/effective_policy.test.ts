@@ -4,8 +4,8 @@ import {
   type PolicyTarget,
   resolveEffectivePolicy,
   resolvePossiblePolicies,
-} from '../../../src/model/effective_policy.js'
-import type {NamedPolicy} from '../../../src/model/policy.js'
+} from '../../../src/model/effective_policy.ts'
+import type {NamedPolicy} from '../../../src/model/policy.ts'
 
 /** A policy that every queue and exchange matches, unless it is overridden. */
 const policy = (

@@ -1,7 +1,7 @@
 import {expect, it} from 'vitest'
-import {parseTerm} from '../../../src/lib/erlang/parse.js'
-import {Float} from '../../../src/lib/float.js'
-import {findCurrentWatermark} from '../../../src/model/memory_watermark.js'
+import {parseTerm} from '../../../src/lib/erlang/parse.ts'
+import {Float} from '../../../src/lib/float.ts'
+import {findCurrentWatermark} from '../../../src/model/memory_watermark.ts'
 
 const remote = 4096 * 4_090_001
 const local = 4096 * 2_034_060

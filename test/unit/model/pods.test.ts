@@ -1,6 +1,6 @@
 import {expect, it} from 'vitest'
 
-import {readNodeName} from '../../../src/model/pods.js'
+import {readNodeName} from '../../../src/model/pods.ts'
 
 it.each([
   ['RABBITMQ_NODENAME', 'rabbit@$(POD).$(SERVICE).$(NAMESPACE)', 'rabbit@mq-1.nodes.prod'],

@@ -2,8 +2,8 @@ import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, it} from 'vitest'
 
-import {countOf, describeOutage, isElecting, sumOf} from '../../../src/model/queue_counts.js'
-import {root} from '../../helpers/paths.js'
+import {countOf, describeOutage, isElecting, sumOf} from '../../../src/model/queue_counts.ts'
+import {root} from '../../helpers/paths.ts'
 
 const quorum = {type: 'quorum', state: 'running', members: ['a', 'b', 'c']}
 

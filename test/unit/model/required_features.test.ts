@@ -1,10 +1,10 @@
 import {expect, it} from 'vitest'
-import type {JsonObject} from '../../../src/lib/json.js'
-import {listItemFeatures, listVhostFeatures} from '../../../src/model/required_features.js'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {FakeBroker} from '../../helpers/fake_broker.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {run} from '../../helpers/run.js'
+import type {JsonObject} from '../../../src/lib/json.ts'
+import {listItemFeatures, listVhostFeatures} from '../../../src/model/required_features.ts'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {FakeBroker} from '../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {run} from '../../helpers/run.ts'
 
 mockNetwork()
 

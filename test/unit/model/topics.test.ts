@@ -1,7 +1,7 @@
 import * as fc from 'fast-check'
 import {describe, expect, it} from 'vitest'
-import {Routing} from '../../../src/model/routing.js'
-import {includesPattern, matchesKey, overlapsPattern, TopicTrie, toWords} from '../../../src/model/topics.js'
+import {Routing} from '../../../src/model/routing.ts'
+import {includesPattern, matchesKey, overlapsPattern, TopicTrie, toWords} from '../../../src/model/topics.ts'
 
 describe('TopicTrie', () => {
   const keys = fc

@@ -1,9 +1,9 @@
 import {beforeEach, expect, it, vi} from 'vitest'
-import {awaitChannelCounts, type ChannelSnapshot} from '../../../src/operations/snapshot/history.js'
-import {useFakeClock} from '../../helpers/clock.js'
-import {management, mockWhoami, notFound} from '../../helpers/management.js'
-import {connectToMock} from '../../helpers/mock_client.js'
-import {mockNetwork} from '../../helpers/network.js'
+import {awaitChannelCounts, type ChannelSnapshot} from '../../../src/operations/snapshot/history.ts'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {management, mockWhoami, notFound} from '../../helpers/management.ts'
+import {connectToMock} from '../../helpers/mock_client.ts'
+import {mockNetwork} from '../../helpers/network.ts'
 
 const uncounted = (name: string): ChannelSnapshot => ({name, number: 1, node: 'a', user: 'guest', vhost: '/'})
 const counted = (name: string) => ({...uncounted(name), messages_unacknowledged: 0})

@@ -1,10 +1,10 @@
 import {expect, it} from 'vitest'
-import {HttpClient} from '../../../src/client/http/client.js'
-import {measureChurn} from '../../../src/operations/snapshot/churn.js'
-import {useFakeClock} from '../../helpers/clock.js'
-import {management, origin} from '../../helpers/management.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {createSettings} from '../../helpers/settings.js'
+import {HttpClient} from '../../../src/client/http/client.ts'
+import {measureChurn} from '../../../src/operations/snapshot/churn.ts'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {management, origin} from '../../helpers/management.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {createSettings} from '../../helpers/settings.ts'
 
 mockNetwork()
 

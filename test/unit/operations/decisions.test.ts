@@ -1,10 +1,10 @@
 // Which operations need --allow-data-loss for which queue settings. A cell changes only on purpose.
 import {expect, it} from 'vitest'
-import {useFakeClock} from '../../helpers/clock.js'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {createMessages, FakeBroker} from '../../helpers/fake_broker.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {run, withStreams} from '../../helpers/run.js'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {createMessages, FakeBroker} from '../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {run, withStreams} from '../../helpers/run.ts'
 
 mockNetwork()
 

@@ -1,10 +1,10 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {clock} from '../../../src/lib/clock.js'
-import {useFakeClock} from '../../helpers/clock.js'
-import {createMessages, FakeBroker, type FakeQueue} from '../../helpers/fake_broker.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {absent, createPolicy, toFile} from '../../helpers/plans.js'
-import {run} from '../../helpers/run.js'
+import {clock} from '../../../src/lib/clock.ts'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {createMessages, FakeBroker, type FakeQueue} from '../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {absent, createPolicy, toFile} from '../../helpers/plans.ts'
+import {run} from '../../helpers/run.ts'
 
 mockNetwork()
 

@@ -1,10 +1,10 @@
 import {expect, it, onTestFinished} from 'vitest'
-import {HttpClient} from '../../../src/client/http/client.js'
-import {fetchLinks} from '../../../src/operations/snapshot/links.js'
-import {FakeBroker} from '../../helpers/fake_broker.js'
-import {origin} from '../../helpers/management.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {createSettings} from '../../helpers/settings.js'
+import {HttpClient} from '../../../src/client/http/client.ts'
+import {fetchLinks} from '../../../src/operations/snapshot/links.ts'
+import {FakeBroker} from '../../helpers/fake_broker.ts'
+import {origin} from '../../helpers/management.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {createSettings} from '../../helpers/settings.ts'
 
 mockNetwork()
 

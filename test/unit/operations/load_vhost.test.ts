@@ -1,12 +1,12 @@
 import {beforeEach, expect, it} from 'vitest'
-import {HttpClient} from '../../../src/client/http/client.js'
-import {findArrivalRisks} from '../../../src/model/risks/arrivals.js'
-import {unknownVolume} from '../../../src/model/vhost_state.js'
-import {loadVhost} from '../../../src/operations/state/load.js'
-import {createMessages, FakeBroker} from '../../helpers/fake_broker.js'
-import {origin} from '../../helpers/management.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {createSettings} from '../../helpers/settings.js'
+import {HttpClient} from '../../../src/client/http/client.ts'
+import {findArrivalRisks} from '../../../src/model/risks/arrivals.ts'
+import {unknownVolume} from '../../../src/model/vhost_state.ts'
+import {loadVhost} from '../../../src/operations/state/load.ts'
+import {createMessages, FakeBroker} from '../../helpers/fake_broker.ts'
+import {origin} from '../../helpers/management.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {createSettings} from '../../helpers/settings.ts'
 
 mockNetwork()
 

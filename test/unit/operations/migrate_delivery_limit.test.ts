@@ -1,8 +1,8 @@
 import {expect, it} from 'vitest'
-import {disableDefaultDeliveryLimit} from '../../../src/operations/migrate/delivery_limit.js'
-import {FakeBroker} from '../../helpers/fake_broker.js'
-import {connectToMock} from '../../helpers/mock_client.js'
-import {mockNetwork} from '../../helpers/network.js'
+import {disableDefaultDeliveryLimit} from '../../../src/operations/migrate/delivery_limit.ts'
+import {FakeBroker} from '../../helpers/fake_broker.ts'
+import {connectToMock} from '../../helpers/mock_client.ts'
+import {mockNetwork} from '../../helpers/network.ts'
 
 mockNetwork()
 

@@ -1,8 +1,8 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {useFakeClock} from '../../helpers/clock.js'
-import {fullAccess, toHashFields} from '../../helpers/fake_directory.js'
-import {createMigrationShovel, mockClusters, recordWrites, runMigrate} from '../../helpers/migration.js'
-import {mockNetwork} from '../../helpers/network.js'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {fullAccess, toHashFields} from '../../helpers/fake_directory.ts'
+import {createMigrationShovel, mockClusters, recordWrites, runMigrate} from '../../helpers/migration.ts'
+import {mockNetwork} from '../../helpers/network.ts'
 
 mockNetwork()
 beforeEach(() => void useFakeClock())

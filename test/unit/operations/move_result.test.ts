@@ -1,6 +1,6 @@
 import {expect, it, vi} from 'vitest'
-import {summarizeMove} from '../../../src/operations/messages/move/result.js'
-import {connectToMock} from '../../helpers/mock_client.js'
+import {summarizeMove} from '../../../src/operations/messages/move/result.ts'
+import {connectToMock} from '../../helpers/mock_client.ts'
 
 it('blames the destination for the remaining messages only if an interrupted move has tried them all', async () => {
   const cancellation = {signal: AbortSignal.abort(), report: vi.fn(() => true)}

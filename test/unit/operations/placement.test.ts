@@ -1,10 +1,10 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {HttpClient} from '../../../src/client/http/client.js'
-import {fetchNodeChooser} from '../../../src/operations/placement.js'
-import {accessRefused, FakeBroker} from '../../helpers/fake_broker.js'
-import {origin} from '../../helpers/management.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {createSettings} from '../../helpers/settings.js'
+import {HttpClient} from '../../../src/client/http/client.ts'
+import {fetchNodeChooser} from '../../../src/operations/placement.ts'
+import {accessRefused, FakeBroker} from '../../helpers/fake_broker.ts'
+import {origin} from '../../helpers/management.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {createSettings} from '../../helpers/settings.ts'
 
 mockNetwork()
 

@@ -1,9 +1,9 @@
 import {expect, it} from 'vitest'
-import type {HttpClient} from '../../../src/client/http/client.js'
-import {Waiter} from '../../../src/operations/restart/wait.js'
-import {createContext} from '../../../src/output/context.js'
-import {useFakeClock} from '../../helpers/clock.js'
-import {brokerHeaders, useConnections} from '../../helpers/connections.js'
+import type {HttpClient} from '../../../src/client/http/client.ts'
+import {Waiter} from '../../../src/operations/restart/wait.ts'
+import {createContext} from '../../../src/output/context.ts'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {brokerHeaders, useConnections} from '../../helpers/connections.ts'
 
 const {servers, open} = useConnections()
 

@@ -1,6 +1,6 @@
 import {expect, it, vi} from 'vitest'
-import {generateTemporaryName, maxTemporaryAgeMs, mayBeInUse} from '../../../src/operations/temporary.js'
-import {useFakeClock} from '../../helpers/clock.js'
+import {generateTemporaryName, maxTemporaryAgeMs, mayBeInUse} from '../../../src/operations/temporary.ts'
+import {useFakeClock} from '../../helpers/clock.ts'
 
 it('a temporary object counts as in use for a day, so that doctor does not advise its deletion', () => {
   useFakeClock()

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {writeDefinitionsFile} from '../../helpers/definitions_file.js'
-import {FakeBroker} from '../../helpers/fake_broker.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {run, runAs} from '../../helpers/run.js'
+import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
+import {FakeBroker} from '../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {run, runAs} from '../../helpers/run.ts'
 
 mockNetwork()
 

@@ -3,13 +3,13 @@ import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 import {afterEach, beforeEach, describe, expect, it, vi} from 'vitest'
 
-import type {Json} from '../../../src/lib/json.js'
-import {mapScalars} from '../../../src/operations/definitions/kinds/values.js'
-import {Access} from '../../../src/operations/definitions/load/access.js'
-import {mergePatch} from '../../../src/operations/definitions/load/overrides.js'
-import {FakeBroker} from '../../helpers/fake_broker.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {run, runAs} from '../../helpers/run.js'
+import type {Json} from '../../../src/lib/json.ts'
+import {mapScalars} from '../../../src/operations/definitions/kinds/values.ts'
+import {Access} from '../../../src/operations/definitions/load/access.ts'
+import {mergePatch} from '../../../src/operations/definitions/load/overrides.ts'
+import {FakeBroker} from '../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {run, runAs} from '../../helpers/run.ts'
 
 mockNetwork()
 

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {Capture} from '../../../src/output/capture.js'
-import {getWrapWidth} from '../../../src/output/description_list.js'
-import {createSilentContext, createTestContext} from '../../helpers/context.js'
+import {Capture} from '../../../src/output/capture.ts'
+import {getWrapWidth} from '../../../src/output/description_list.ts'
+import {createSilentContext, createTestContext} from '../../helpers/context.ts'
 
 describe('a nested command', () => {
   it.each([

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-import type {Term} from '../../../src/lib/erlang/term.js'
-import {formatCell} from '../../../src/output/cell.js'
-import {atom, float, longstr, map, pair, tuple} from './terms.js'
+import type {Term} from '../../../src/lib/erlang/term.ts'
+import {formatCell} from '../../../src/output/cell.ts'
+import {atom, float, longstr, map, pair, tuple} from './terms.ts'
 
 const cases: [Term, string][] = [
   ['plain', 'plain'],

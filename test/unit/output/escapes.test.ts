@@ -2,11 +2,11 @@ import {mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'nod
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
-import {useFakeClock} from '../../helpers/clock.js'
+import {useFakeClock} from '../../helpers/clock.ts'
 
-import {management, mockOverview, notFound} from '../../helpers/management.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {withStreams} from '../../helpers/run.js'
+import {management, mockOverview, notFound} from '../../helpers/management.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {withStreams} from '../../helpers/run.ts'
 
 mockNetwork()
 

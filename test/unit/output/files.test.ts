@@ -20,8 +20,8 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 
-import {replaceFile} from '../../../src/output/files.js'
-import {Shutdown} from '../../../src/output/signals.js'
+import {replaceFile} from '../../../src/output/files.ts'
+import {Shutdown} from '../../../src/output/signals.ts'
 
 const base = mkdtempSync(join(tmpdir(), 'rmqctl-files-'))
 afterAll(() => rmSync(base, {recursive: true}))

@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
-import {shellJoin} from '../../../src/lib/shell_quote.js'
-import {endSentence} from '../../../src/lib/text.js'
-import {createContext, type ProcessLike} from '../../../src/output/context.js'
-import {foldText} from '../../../src/output/fold.js'
-import type {Io} from '../../../src/output/io.js'
+import {shellJoin} from '../../../src/lib/shell_quote.ts'
+import {endSentence} from '../../../src/lib/text.ts'
+import {createContext, type ProcessLike} from '../../../src/output/context.ts'
+import {foldText} from '../../../src/output/fold.ts'
+import type {Io} from '../../../src/output/io.ts'
 
 describe('foldText', () => {
   it('wraps between words, with an indentation', () => {

@@ -3,10 +3,10 @@ import {join} from 'node:path'
 
 import {describe, expect, it} from 'vitest'
 
-import {decodeText, NotText, readTextFile, readTextFileSync, readTextLines} from '../../../src/output/input.js'
-import {root} from '../../helpers/paths.js'
-import {runProcess, runShared} from '../../helpers/process.js'
-import {startStubBroker, writeTemporaryFile} from '../../helpers/stub_broker.js'
+import {decodeText, NotText, readTextFile, readTextFileSync, readTextLines} from '../../../src/output/input.ts'
+import {root} from '../../helpers/paths.ts'
+import {runProcess, runShared} from '../../helpers/process.ts'
+import {startStubBroker, writeTemporaryFile} from '../../helpers/stub_broker.ts'
 
 type Encode = (text: string) => Buffer
 

@@ -1,12 +1,12 @@
 import {expect, it, onTestFinished, vi} from 'vitest'
 
-import {createContext} from '../../../src/output/context.js'
-import {Io} from '../../../src/output/io.js'
-import type {Activity} from '../../../src/output/progress.js'
-import {useFakeClock} from '../../helpers/clock.js'
-import {FakeBroker} from '../../helpers/fake_broker.js'
-import {mockNetwork} from '../../helpers/network.js'
-import {runAs} from '../../helpers/run.js'
+import {createContext} from '../../../src/output/context.ts'
+import {Io} from '../../../src/output/io.ts'
+import type {Activity} from '../../../src/output/progress.ts'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {FakeBroker} from '../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../helpers/network.ts'
+import {runAs} from '../../helpers/run.ts'
 
 mockNetwork()
 

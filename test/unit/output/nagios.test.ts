@@ -1,8 +1,8 @@
 import {expect, it} from 'vitest'
 
-import {Capture} from '../../../src/output/capture.js'
-import {createContext} from '../../../src/output/context.js'
-import {printPluginResult} from '../../../src/output/nagios.js'
+import {Capture} from '../../../src/output/capture.ts'
+import {createContext} from '../../../src/output/context.ts'
+import {printPluginResult} from '../../../src/output/nagios.ts'
 
 it.each([
   [3, -Infinity, Infinity, '3'],

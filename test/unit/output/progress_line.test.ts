@@ -1,6 +1,6 @@
 import {expect, it, vi} from 'vitest'
-import {ProgressLine} from '../../../src/output/progress.js'
-import {useFakeClock} from '../../helpers/clock.js'
+import {ProgressLine} from '../../../src/output/progress.ts'
+import {useFakeClock} from '../../helpers/clock.ts'
 
 it('erases the progress line when it is dismissed, although its activity goes on', async () => {
   useFakeClock()

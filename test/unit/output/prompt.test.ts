@@ -1,6 +1,6 @@
 import {expect, it, onTestFinished, vi} from 'vitest'
-import {confirm, promptForSecret} from '../../../src/output/prompt.js'
-import {createRecordedContext} from '../../helpers/recorded_context.js'
+import {confirm, promptForSecret} from '../../../src/output/prompt.ts'
+import {createRecordedContext} from '../../helpers/recorded_context.ts'
 
 it.each([
   ['y\n', true],

@@ -1,10 +1,10 @@
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 
-import {TermMap} from '../../../src/lib/erlang/term.js'
-import {Redactor} from '../../../src/output/redactor.js'
-import {createTestContext} from '../../helpers/context.js'
-import {runShared} from '../../helpers/process.js'
-import {startStubBroker, writeTemporaryFile} from '../../helpers/stub_broker.js'
+import {TermMap} from '../../../src/lib/erlang/term.ts'
+import {Redactor} from '../../../src/output/redactor.ts'
+import {createTestContext} from '../../helpers/context.ts'
+import {runShared} from '../../helpers/process.ts'
+import {startStubBroker, writeTemporaryFile} from '../../helpers/stub_broker.ts'
 
 let secrets: Redactor
 beforeEach(() => {

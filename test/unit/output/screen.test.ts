@@ -1,22 +1,22 @@
 import {PassThrough} from 'node:stream'
 import {describe, expect, it, vi} from 'vitest'
-import {TopApp} from '../../../src/cli/top/app.js'
-import {getRefreshInterval, subtractLatency} from '../../../src/cli/top/monitor.js'
-import {drawQueueDetails} from '../../../src/cli/top/queues.js'
+import {TopApp} from '../../../src/cli/top/app.ts'
+import {getRefreshInterval, subtractLatency} from '../../../src/cli/top/monitor.ts'
+import {drawQueueDetails} from '../../../src/cli/top/queues.ts'
 import {
   applyKey,
   createViewState,
   isDescending,
   type TopSnapshot,
   type TopViewState,
-} from '../../../src/cli/top/state.js'
-import {drawScreen} from '../../../src/cli/top/view.js'
-import {formatCount, formatPerSecond, formatSize} from '../../../src/lib/numbers.js'
-import {Frame} from '../../../src/output/screen/frame.js'
-import {renderLine} from '../../../src/output/screen/lines.js'
-import {drawChart, drawSparkline} from '../../../src/output/screen/sparkline.js'
-import {useFakeClock} from '../../helpers/clock.js'
-import {createTestContext} from '../../helpers/context.js'
+} from '../../../src/cli/top/state.ts'
+import {drawScreen} from '../../../src/cli/top/view.ts'
+import {formatCount, formatPerSecond, formatSize} from '../../../src/lib/numbers.ts'
+import {Frame} from '../../../src/output/screen/frame.ts'
+import {renderLine} from '../../../src/output/screen/lines.ts'
+import {drawChart, drawSparkline} from '../../../src/output/screen/sparkline.ts'
+import {useFakeClock} from '../../helpers/clock.ts'
+import {createTestContext} from '../../helpers/context.ts'
 
 const esc = '\u001b'
 

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
-import {escapeControlCharacters, escapeForTerminal, escapeLineForTerminal} from '../../../src/output/terminal.js'
-import {unsafeText} from './terms.js'
+import {escapeControlCharacters, escapeForTerminal, escapeLineForTerminal} from '../../../src/output/terminal.ts'
+import {unsafeText} from './terms.ts'
 
 const unsafe = [
   ...[0, 8, 11, 13, 27, 31, 127, 128, 155, 159],

@@ -1,7 +1,7 @@
 import {setImmediate} from 'node:timers/promises'
 import {beforeEach, describe, expect, it, vi} from 'vitest'
 
-import {Termination} from '../../../src/output/termination.js'
+import {Termination} from '../../../src/output/termination.ts'
 
 describe.skipIf(process.platform === 'win32')('the early end of the process', () => {
   let events: unknown[]

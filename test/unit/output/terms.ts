@@ -1,5 +1,5 @@
-import {Atom, Float, type Row, type Term, TermMap, Tuple} from '../../../src/lib/erlang/term.js'
-import type {FormatOptions} from '../../../src/output/formatters/formatter.js'
+import {Atom, Float, type Row, type Term, TermMap, Tuple} from '../../../src/lib/erlang/term.ts'
+import type {FormatOptions} from '../../../src/output/formatters/formatter.ts'
 
 export const atom = (name: string) => new Atom(name)
 export const float = (value: number) => new Float(value)

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check'
 import {describe, expect, it} from 'vitest'
 
-import {truncateCells} from '../../../src/output/layout.js'
-import {measureWidth, truncateEnd, wrapText} from '../../../src/output/width.js'
+import {truncateCells} from '../../../src/output/layout.ts'
+import {measureWidth, truncateEnd, wrapText} from '../../../src/output/width.ts'
 
 /** Parts of emojis, accents, Hangul and flags, which join to characters of any width. */
 const parts = fc.constantFrom(...'👩\u200d👧🇩🇪é\u0301ᄀ각1\ufe0f\u20e3a漢🏽 ,'.split(/(?:)/u))

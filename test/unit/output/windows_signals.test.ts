@@ -1,8 +1,8 @@
 import {afterEach, expect, it, vi} from 'vitest'
 
-import {Shutdown} from '../../../src/output/signals.js'
-import {raiseSignal} from '../../../src/output/termination.js'
-import {simulateWindows} from '../../helpers/platform.js'
+import {Shutdown} from '../../../src/output/signals.ts'
+import {raiseSignal} from '../../../src/output/termination.ts'
+import {simulateWindows} from '../../helpers/platform.ts'
 
 simulateWindows()
 afterEach(() => void vi.restoreAllMocks())

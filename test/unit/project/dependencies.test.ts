@@ -4,8 +4,8 @@ import {join} from 'node:path'
 
 import {minVersion, satisfies} from 'semver'
 import {describe, expect, it, onTestFinished} from 'vitest'
-import {collectLicenses} from '../../../scripts/licenses.js'
-import {root} from '../../helpers/paths.js'
+import {collectLicenses} from '../../../scripts/licenses.ts'
+import {root} from '../../helpers/paths.ts'
 
 const read = (file: string) => readFileSync(join(root, file), 'utf8')
 const licenses = read('dist/THIRD_PARTY_LICENSES.txt')

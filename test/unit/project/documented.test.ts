@@ -1,11 +1,11 @@
 import {describe, expect, it} from 'vitest'
 
-import {settingsNote} from '../../../src/cli/help/shared.js'
-import {connectionFlags} from '../../../src/cli/parser/flags.js'
-import {createEnvironmentLayer, type SettingKey, settingKeys} from '../../../src/config/layers.js'
-import {blockNetwork} from '../../helpers/network.js'
-import {pages} from '../../helpers/pages.js'
-import {run} from '../../helpers/run.js'
+import {settingsNote} from '../../../src/cli/help/shared.ts'
+import {connectionFlags} from '../../../src/cli/parser/flags.ts'
+import {createEnvironmentLayer, type SettingKey, settingKeys} from '../../../src/config/layers.ts'
+import {blockNetwork} from '../../helpers/network.ts'
+import {pages} from '../../helpers/pages.ts'
+import {run} from '../../helpers/run.ts'
 
 blockNetwork()
 

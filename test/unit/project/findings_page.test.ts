@@ -1,10 +1,10 @@
 import {expect, it} from 'vitest'
 
-import {accessRules} from '../../../src/operations/diagnostics/access.js'
-import {healthRules} from '../../../src/operations/diagnostics/health/index.js'
-import {upgradeRules} from '../../../src/operations/diagnostics/upgrade/index.js'
-import {interruptionRules} from '../../../src/operations/replace/interrupted.js'
-import {pages} from '../../helpers/pages.js'
+import {accessRules} from '../../../src/operations/diagnostics/access.ts'
+import {healthRules} from '../../../src/operations/diagnostics/health/index.ts'
+import {upgradeRules} from '../../../src/operations/diagnostics/upgrade/index.ts'
+import {interruptionRules} from '../../../src/operations/replace/interrupted.ts'
+import {pages} from '../../helpers/pages.ts'
 
 // Scripts rely on these names: changing a row of the page is a breaking change.
 it.each([

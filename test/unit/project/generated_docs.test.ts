@@ -1,13 +1,13 @@
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, it} from 'vitest'
-import {commandsPage} from '../../../scripts/commands_page.js'
-import {compatibilityPage} from '../../../scripts/compatibility_page.js'
-import {dataSourcesPage} from '../../../scripts/data_sources_page.js'
-import {type CatalogueCommand, httpSupport, isInMatrix} from '../../../scripts/parity_page.js'
-import {schemaFile} from '../../../scripts/schema_file.js'
-import {root} from '../../helpers/paths.js'
-import {manifest} from '../../helpers/sources.js'
+import {commandsPage} from '../../../scripts/commands_page.ts'
+import {compatibilityPage} from '../../../scripts/compatibility_page.ts'
+import {dataSourcesPage} from '../../../scripts/data_sources_page.ts'
+import {type CatalogueCommand, httpSupport, isInMatrix} from '../../../scripts/parity_page.ts'
+import {schemaFile} from '../../../scripts/schema_file.ts'
+import {root} from '../../helpers/paths.ts'
+import {manifest} from '../../helpers/sources.ts'
 
 /** Git for Windows checks out text with CRLF. */
 const readDoc = (name: string) => readFileSync(join(root, 'docs', name), 'utf8').replaceAll('\r\n', '\n')

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {pages} from '../../helpers/pages.js'
+import {pages} from '../../helpers/pages.ts'
 
 /** The first example starts within this many lines, so that it shows on the first screen. */
 const maxLinesBeforeExample = 15

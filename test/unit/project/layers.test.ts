@@ -2,9 +2,9 @@ import {existsSync, readdirSync, readFileSync} from 'node:fs'
 import {posix} from 'node:path'
 import {fileURLToPath} from 'node:url'
 import {describe, expect, it} from 'vitest'
-import {readCommands} from '../../../scripts/manifest.js'
+import {readCommands} from '../../../scripts/manifest.ts'
 
-import {features} from '../../../src/model/capabilities.js'
+import {features} from '../../../src/model/capabilities.ts'
 
 /** The directories of `src`, and what each may import. */
 const mayImport: Record<string, string[]> = {
@@ -27,7 +27,7 @@ const sources = new Map(
 
 /** Every import between two files of `src`, including dynamic imports and imports of types. */
 const imports = [...sources].flatMap(([from, source]) =>
-  [...source.matchAll(/(?:from|import|import\()\s*'(\.[^']+)\.js'/g)].map(([, path = '']) => ({
+  [...source.matchAll(/(?:from|import|import\()\s*'(\.[^']+)\.ts'/g)].map(([, path = '']) => ({
     from,
     to: `${posix.join(posix.dirname(from), path)}.ts`,
   })),

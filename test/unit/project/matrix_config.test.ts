@@ -4,8 +4,8 @@ import {join} from 'node:path'
 import {globSync} from 'tinyglobby'
 import {expect, it} from 'vitest'
 
-import matrix, {suiteProjects} from '../../../vitest.matrix.config.js'
-import {root} from '../../helpers/paths.js'
+import matrix, {suiteProjects} from '../../../vitest.matrix.config.ts'
+import {root} from '../../helpers/paths.ts'
 
 const projects = suiteProjects.map(({test}) => test)
 

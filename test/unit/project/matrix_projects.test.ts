@@ -2,8 +2,8 @@ import {resolve} from 'node:path'
 
 import {describe, expect, it} from 'vitest'
 
-import {checkFileFilters, formatRows, formatTotals, parseMatrixArgs} from '../../../scripts/matrix_projects.js'
-import {type ProjectResult, type ProjectStatus, statusOf} from '../../../scripts/test_results.js'
+import {checkFileFilters, formatRows, formatTotals, parseMatrixArgs} from '../../../scripts/matrix_projects.ts'
+import {type ProjectResult, type ProjectStatus, statusOf} from '../../../scripts/test_results.ts'
 
 const statuses: Record<string, ProjectStatus> = {
   processes: 'passed',

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {type CatalogueCommand, explainIncomplete, parityPage} from '../../../scripts/parity_page.js'
-import type {ProjectResult} from '../../../scripts/test_results.js'
+import {type CatalogueCommand, explainIncomplete, parityPage} from '../../../scripts/parity_page.ts'
+import type {ProjectResult} from '../../../scripts/test_results.ts'
 
 const catalogue: CatalogueCommand[] = [
   {name: 'grow', tools: ['rabbitmq-queues'], class: 'partial', versions: ['3.10.8', '4.3.6']},

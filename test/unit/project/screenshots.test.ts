@@ -2,7 +2,7 @@ import {readFileSync} from 'node:fs'
 
 import {describe, expect, it} from 'vitest'
 
-import {renderSvg} from '../../../scripts/screenshots/svg.js'
+import {renderSvg} from '../../../scripts/screenshots/svg.ts'
 
 it('the screenshot below a command in README shows that command', () => {
   const read = (file: string) => readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8')

@@ -5,7 +5,7 @@ import amqp from 'amqplib'
 
 /** @import {ConsumeMessage} from 'amqplib' */
 
-/** @type {import('../jobs.js').Task & {job: import('../jobs.js').JobName}} */
+/** @type {import('../jobs.ts').Task & {job: import('../jobs.ts').JobName}} */
 const task = JSON.parse(String(process.argv[2]))
 const batchSize = 100
 const connection = await amqp.connect(`${task.amqpUrl}/${task.vhost}`, {noDelay: true})

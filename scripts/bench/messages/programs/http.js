@@ -3,7 +3,7 @@ import {fsyncSync, openSync, readFileSync, writeFileSync} from 'node:fs'
 import {setTimeout as sleep} from 'node:timers/promises'
 import {Client} from 'undici'
 
-/** @type {import('../jobs.js').Task & {job: import('../jobs.js').JobName}} */
+/** @type {import('../jobs.ts').Task & {job: import('../jobs.ts').JobName}} */
 const task = JSON.parse(String(process.argv[2]))
 const {vhost} = task
 const isQuorum = task.queueType === 'quorum'

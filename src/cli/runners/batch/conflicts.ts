@@ -4,8 +4,8 @@
  * many ways to track. For example, one line may grant the permission that the next needs to delete a queue.
  */
 
-import {lastValue} from '../../parser/invocation.js'
-import type {Options} from '../../parser/tokenize.js'
+import {lastValue} from '../../parser/invocation.ts'
+import type {Options} from '../../parser/tokenize.ts'
 
 /** The broker objects that one line changes or depends on. */
 export interface LineAccess {

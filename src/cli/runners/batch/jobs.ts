@@ -1,22 +1,22 @@
-import {exitCodes, ToolError} from '../../../lib/errors.js'
-import {pluralize, toClause} from '../../../lib/text.js'
-import {Capture} from '../../../output/capture.js'
-import {inputLimits, readStdinText, readTextFileSync} from '../../../output/input.js'
-import type {Io} from '../../../output/io.js'
-import {toSignalExitCode} from '../../../output/termination.js'
-import {ApiCommand} from '../../base/api.js'
-import type {Connection} from '../../connection/connection.js'
-import {printHelp} from '../../help/index.js'
-import {createCommand, type Scope} from '../../oclif/scope.js'
-import {parseCommandFlags} from '../../parser/command_flags.js'
-import {findCommand} from '../../parser/find_command.js'
-import {connectionFlags, selectsObjects} from '../../parser/flags.js'
-import {type CommandInvocation, hasCommand, lastValue, parseCommandLine} from '../../parser/invocation.js'
-import {isNagiosMode} from '../../parser/nagios_mode.js'
-import {redactCommandLine, redactCommandName} from '../../parser/redact_argv.js'
-import {runNested} from '../../parser/report_error.js'
-import {getLineAccess, type LineAccess, unrestrictedAccess} from './conflicts.js'
-import {type BatchLine, type InvalidLine, splitBatch} from './lines.js'
+import {exitCodes, ToolError} from '../../../lib/errors.ts'
+import {pluralize, toClause} from '../../../lib/text.ts'
+import {Capture} from '../../../output/capture.ts'
+import {inputLimits, readStdinText, readTextFileSync} from '../../../output/input.ts'
+import type {Io} from '../../../output/io.ts'
+import {toSignalExitCode} from '../../../output/termination.ts'
+import {ApiCommand} from '../../base/api.ts'
+import type {Connection} from '../../connection/connection.ts'
+import {printHelp} from '../../help/index.ts'
+import {createCommand, type Scope} from '../../oclif/scope.ts'
+import {parseCommandFlags} from '../../parser/command_flags.ts'
+import {findCommand} from '../../parser/find_command.ts'
+import {connectionFlags, selectsObjects} from '../../parser/flags.ts'
+import {type CommandInvocation, hasCommand, lastValue, parseCommandLine} from '../../parser/invocation.ts'
+import {isNagiosMode} from '../../parser/nagios_mode.ts'
+import {redactCommandLine, redactCommandName} from '../../parser/redact_argv.ts'
+import {runNested} from '../../parser/report_error.ts'
+import {getLineAccess, type LineAccess, unrestrictedAccess} from './conflicts.ts'
+import {type BatchLine, type InvalidLine, splitBatch} from './lines.ts'
 
 /** What the commands of a batch inherit from the `batch` command. */
 type BatchContext = Scope & Required<Pick<Scope, 'inherited'>> & {parent: Connection}
@@ -32,14 +32,15 @@ export class BatchJob {
   exitCode: number | undefined
   #hasStarted = false
   readonly #scope: Scope
+  readonly line: number
+  access: LineAccess
+  /** Whether the command writes with a `perform` method, so that its stdout only confirms the change. */
+  readonly isChange: boolean
 
-  constructor(
-    readonly line: number,
-    public access: LineAccess,
-    /** Whether the command writes with a `perform` method, so that its stdout only confirms the change. */
-    readonly isChange: boolean,
-    scope: Scope,
-  ) {
+  constructor(line: number, access: LineAccess, isChange: boolean, scope: Scope) {
+    this.line = line
+    this.access = access
+    this.isChange = isChange
     this.#scope = scope
     this.capture = new Capture(scope.context)
   }

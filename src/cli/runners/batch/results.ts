@@ -1,9 +1,9 @@
-import {groupBy} from '../../../lib/collections.js'
-import {atom, binaryTerm, type Row} from '../../../lib/erlang/term.js'
-import {exitCodes, ToolError, toExitName} from '../../../lib/errors.js'
-import {posixJoin} from '../../../lib/shell_quote.js'
-import {foldFor, type Io} from '../../../output/io.js'
-import {type BatchJob, jobOutcomes} from './jobs.js'
+import {groupBy} from '../../../lib/collections.ts'
+import {atom, binaryTerm, type Row} from '../../../lib/erlang/term.ts'
+import {exitCodes, ToolError, toExitName} from '../../../lib/errors.ts'
+import {posixJoin} from '../../../lib/shell_quote.ts'
+import {foldFor, type Io} from '../../../output/io.ts'
+import {type BatchJob, jobOutcomes} from './jobs.ts'
 
 /** The result of a command as a row. A command that did not run has no exit code. */
 export const toJobRow = ({line, redactedArgv: labels, reportedExitCode, capture}: BatchJob): Row => [
@@ -21,13 +21,16 @@ export class BatchPrinter {
   #out: Buffer[] = []
   /** The first line that has failed with each error output. */
   readonly #firstFailures = new Map<string, number>()
+  readonly jobs: readonly BatchJob[]
+  readonly io: Io
+  /** Whether to omit the confirmations of successful changes, such as `Adding vhost "orders" ...`. */
+  readonly isBrief: boolean
 
-  constructor(
-    readonly jobs: readonly BatchJob[],
-    readonly io: Io,
-    /** Whether to omit the confirmations of successful changes, such as `Adding vhost "orders" ...`. */
-    readonly isBrief = false,
-  ) {}
+  constructor(jobs: readonly BatchJob[], io: Io, isBrief = false) {
+    this.jobs = jobs
+    this.io = io
+    this.isBrief = isBrief
+  }
 
   /** Schedules a flush, which combines the output of several commands in one write. */
   flushSoon(): void {

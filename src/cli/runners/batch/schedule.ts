@@ -1,4 +1,4 @@
-import {isConflicting, type LineAccess} from './conflicts.js'
+import {isConflicting, type LineAccess} from './conflicts.ts'
 
 export interface Schedule {
   parallel: number

@@ -1,4 +1,4 @@
-import type {Invocation} from '../../parser/invocation.js'
+import type {Invocation} from '../../parser/invocation.ts'
 
 /** The profiles that a command line or RMQCTL_PROFILE names, as they were typed. */
 export function getRequestedProfiles(

@@ -1,27 +1,27 @@
 import {isUtf8} from 'node:buffer'
 import {Readable} from 'node:stream'
-import {assertOwnUrl, omitClusterVariables} from '../../../config/clusters.js'
-import {findSetting} from '../../../config/layers.js'
-import {readProfiles} from '../../../config/profiles.js'
-import {readLayers} from '../../../config/sources.js'
-import {ConfigError, exitCodes, NothingChanged, ToolError, toExitName, UsageError} from '../../../lib/errors.js'
-import {type Json, stringify, tryParse} from '../../../lib/json.js'
-import {consumeConcurrently} from '../../../lib/parallel.js'
-import {pluralize} from '../../../lib/text.js'
-import {wildcardsToRegExp} from '../../../lib/wildcards.js'
-import {Capture} from '../../../output/capture.js'
-import type {Context} from '../../../output/context.js'
-import {readBytes} from '../../../output/input.js'
-import type {Io} from '../../../output/io.js'
-import {ListCommand} from '../../base/list.js'
-import {createCommand, type Scope} from '../../oclif/scope.js'
-import type {Runnable} from '../../parser/command_class.js'
-import {selectsObjects} from '../../parser/flags.js'
-import {type CommandInvocation, lastValue} from '../../parser/invocation.js'
-import {isNagiosMode} from '../../parser/nagios_mode.js'
-import {runNested} from '../../parser/report_error.js'
-import {parseGlobalFlags} from '../../parser/values.js'
-import {getRequestedProfiles} from './requested_profiles.js'
+import {assertOwnUrl, omitClusterVariables} from '../../../config/clusters.ts'
+import {findSetting} from '../../../config/layers.ts'
+import {readProfiles} from '../../../config/profiles.ts'
+import {readLayers} from '../../../config/sources.ts'
+import {ConfigError, exitCodes, NothingChanged, ToolError, toExitName, UsageError} from '../../../lib/errors.ts'
+import {type Json, stringify, tryParse} from '../../../lib/json.ts'
+import {consumeConcurrently} from '../../../lib/parallel.ts'
+import {pluralize} from '../../../lib/text.ts'
+import {wildcardsToRegExp} from '../../../lib/wildcards.ts'
+import {Capture} from '../../../output/capture.ts'
+import type {Context} from '../../../output/context.ts'
+import {readBytes} from '../../../output/input.ts'
+import type {Io} from '../../../output/io.ts'
+import {ListCommand} from '../../base/list.ts'
+import {createCommand, type Scope} from '../../oclif/scope.ts'
+import type {Runnable} from '../../parser/command_class.ts'
+import {selectsObjects} from '../../parser/flags.ts'
+import {type CommandInvocation, lastValue} from '../../parser/invocation.ts'
+import {isNagiosMode} from '../../parser/nagios_mode.ts'
+import {runNested} from '../../parser/report_error.ts'
+import {parseGlobalFlags} from '../../parser/values.ts'
+import {getRequestedProfiles} from './requested_profiles.ts'
 
 const singleClusterFlags = [
   'url',
@@ -61,12 +61,12 @@ class ClusterRun {
   /** For a list command: the objects of this cluster, each with a `profile` field. */
   items: object[] = []
   readonly #invocation: CommandInvocation
+  readonly profile: string
+  readonly capture: Capture
 
-  constructor(
-    readonly profile: string,
-    readonly capture: Capture,
-    invocation: CommandInvocation,
-  ) {
+  constructor(profile: string, capture: Capture, invocation: CommandInvocation) {
+    this.profile = profile
+    this.capture = capture
     this.#invocation = invocation
     this.command = createCommand({invocation, context: capture.context})
     if (this.command instanceof ListCommand)

@@ -1,12 +1,12 @@
-import {formatNumberTerm} from '../../../lib/erlang/print.js'
-import {statisticsDisabledReason} from '../../../lib/errors.js'
-import type {MemoryWatermark} from '../../../model/memory_watermark.js'
-import {type Field, field, type Line, orNone, type Section, section} from '../../../output/sections.js'
-import {formatAlarm} from '../checks.js'
-import {formatListenerLine} from '../listeners.js'
-import {formatMemoryLines} from '../memory.js'
-import {formatBytes} from '../units.js'
-import type {StatusValues} from './values.js'
+import {formatNumberTerm} from '../../../lib/erlang/print.ts'
+import {statisticsDisabledReason} from '../../../lib/errors.ts'
+import type {MemoryWatermark} from '../../../model/memory_watermark.ts'
+import {type Field, field, type Line, orNone, type Section, section} from '../../../output/sections.ts'
+import {formatAlarm} from '../checks.ts'
+import {formatListenerLine} from '../listeners.ts'
+import {formatMemoryLines} from '../memory.ts'
+import {formatBytes} from '../units.ts'
+import type {StatusValues} from './values.ts'
 
 /** The human-readable output of `status`. */
 export function toStatusSections(values: StatusValues, unit: string): Section[] {

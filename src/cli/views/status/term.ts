@@ -1,11 +1,11 @@
-import {atom, atomPairs, atoms, type Term, Tuple, termMap} from '../../../lib/erlang/term.js'
-import type {MemoryWatermark} from '../../../model/memory_watermark.js'
-import {toCharlist} from '../../../output/cell.js'
-import {fromJson} from '../../../output/columns.js'
-import {toListenerMap} from '../listeners.js'
-import {toMemoryMap, toMemoryProplist} from '../memory.js'
-import {toAlarmMap, toAlarmTuple, toListenerTuple, toProplist} from '../report_terms.js'
-import type {StatusValues} from './values.js'
+import {atom, atomPairs, atoms, type Term, Tuple, termMap} from '../../../lib/erlang/term.ts'
+import type {MemoryWatermark} from '../../../model/memory_watermark.ts'
+import {toCharlist} from '../../../output/cell.ts'
+import {fromJson} from '../../../output/columns.ts'
+import {toListenerMap} from '../listeners.ts'
+import {toMemoryMap, toMemoryProplist} from '../memory.ts'
+import {toAlarmMap, toAlarmTuple, toListenerTuple, toProplist} from '../report_terms.ts'
+import type {StatusValues} from './values.ts'
 
 /** The status for JSON and YAML, with rabbitmqctl's keys. Only the top-level key `tags` depends on the version. */
 export function toStatusObject(values: StatusValues, isPlain: boolean): Term {

@@ -1,11 +1,11 @@
-import {InvalidName, ignoreError} from '../../../lib/errors.js'
-import {bindingFields, Routing, type Topology} from '../../../model/routing.js'
-import type {HttpClient} from '../../http/client.js'
-import * as exchanges from '../exchanges/index.js'
-import {listInVhost} from '../policies/index.js'
-import {maxNamedObjects} from '../queues/single.js'
-import {listWithUnknownBindings} from '../queues/unavailable.js'
-import * as bindings from './index.js'
+import {InvalidName, ignoreError} from '../../../lib/errors.ts'
+import {bindingFields, Routing, type Topology} from '../../../model/routing.ts'
+import type {HttpClient} from '../../http/client.ts'
+import * as exchanges from '../exchanges/index.ts'
+import {listInVhost} from '../policies/index.ts'
+import {maxNamedObjects} from '../queues/single.ts'
+import {listWithUnknownBindings} from '../queues/unavailable.ts'
+import * as bindings from './index.ts'
 
 /**
  * Fetches all exchanges and explicit bindings: `GET /api/exchanges/{vhost}` and `GET /api/bindings/{vhost}`.

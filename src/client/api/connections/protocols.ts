@@ -1,7 +1,7 @@
-import {HttpError, ignoreError} from '../../../lib/errors.js'
-import type {HttpClient} from '../../http/client.js'
-import {findListeners} from '../cluster.js'
-import {type TrackedConnection, withAddresses} from './tracked.js'
+import {HttpError, ignoreError} from '../../../lib/errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {findListeners} from '../cluster.ts'
+import {type TrackedConnection, withAddresses} from './tracked.ts'
 
 /** The protocols by which connections can be listed, spelt as in a connection's `protocol` field but without the version. */
 export type ProtocolName = 'AMQP' | 'MQTT' | 'Web MQTT' | 'STOMP'

@@ -1,9 +1,9 @@
-import {supports} from '../../../model/capabilities.js'
-import {cachePerClient} from '../../http/cache.js'
-import type {HttpClient} from '../../http/client.js'
-import {findListeners} from '../cluster.js'
-import * as versions from '../versions.js'
-import {listAllProtocols} from './index.js'
+import {supports} from '../../../model/capabilities.ts'
+import {cachePerClient} from '../../http/cache.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {findListeners} from '../cluster.ts'
+import * as versions from '../versions.ts'
+import {listAllProtocols} from './index.ts'
 
 /**
  * Whether a node may accept STOMP or Web STOMP clients that have no channel, and whose publishes no exchange or queue

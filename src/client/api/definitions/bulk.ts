@@ -1,10 +1,10 @@
-import {HttpError, InvalidName, ToolError} from '../../../lib/errors.js'
-import type {JsonObject} from '../../../lib/json.js'
-import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
-import * as bindings from '../bindings/index.js'
-import * as deletionMarks from '../exchanges/deletion_marks.js'
-import {noStatistics} from '../statistics.js'
+import {HttpError, InvalidName, ToolError} from '../../../lib/errors.ts'
+import type {JsonObject} from '../../../lib/json.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {path} from '../../http/path.ts'
+import * as bindings from '../bindings/index.ts'
+import * as deletionMarks from '../exchanges/deletion_marks.ts'
+import {noStatistics} from '../statistics.ts'
 
 /**
  * Creates many objects of one category, such as `queues`, in a single request: `POST /api/definitions`. Existing

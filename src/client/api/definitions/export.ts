@@ -1,14 +1,14 @@
-import {compareBytes} from '../../../lib/byte_order.js'
-import {InvalidName, ignoreError, ignoreStatus, translateStatus, UnexpectedResponse} from '../../../lib/errors.js'
-import {type Json, type JsonObject, stringify} from '../../../lib/json.js'
-import {withoutUndefinedDefaultType, withoutUndefinedQueueType} from '../../../model/undefined_queue_type.js'
-import {VhostNotFound} from '../../broker_errors.js'
-import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
-import {describeUnwritable, withNullsAsText} from '../../table_values.js'
-import {listNamedVhosts} from '../lookup.js'
-import {assertAllBindingsListed} from '../queues/unavailable.js'
-import * as vhosts from '../vhosts/index.js'
+import {compareBytes} from '../../../lib/byte_order.ts'
+import {InvalidName, ignoreError, ignoreStatus, translateStatus, UnexpectedResponse} from '../../../lib/errors.ts'
+import {type Json, type JsonObject, stringify} from '../../../lib/json.ts'
+import {withoutUndefinedDefaultType, withoutUndefinedQueueType} from '../../../model/undefined_queue_type.ts'
+import {VhostNotFound} from '../../broker_errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {path} from '../../http/path.ts'
+import {describeUnwritable, withNullsAsText} from '../../table_values.ts'
+import {listNamedVhosts} from '../lookup.ts'
+import {assertAllBindingsListed} from '../queues/unavailable.ts'
+import * as vhosts from '../vhosts/index.ts'
 import {
   type Definitions,
   describeOwner,
@@ -18,7 +18,7 @@ import {
   selectVhost,
   sortKeys,
   vhostCategories,
-} from './items.js'
+} from './items.ts'
 
 const categoriesShape = Object.fromEntries(Object.keys(identityFields).map((category) => [category, 'list?' as const]))
 

@@ -1,20 +1,20 @@
-import {HttpError, ignoreError, NothingChanged, ToolError} from '../../../lib/errors.js'
-import {isObject, isSameJson, type Json, type JsonObject, stringify} from '../../../lib/json.js'
-import {formatList} from '../../../lib/text.js'
-import {listItemFeatures, listVhostFeatures} from '../../../model/required_features.js'
-import {withoutUndefinedDefaultType, withoutUndefinedQueueType} from '../../../model/undefined_queue_type.js'
-import {rejectionError, suggestComponentPlugin, VhostNotFound} from '../../broker_errors.js'
-import type {HttpClient} from '../../http/client.js'
-import {describeUnwritable, findAmbiguousEntry, findNullEntry, withNullsAsText} from '../../table_values.js'
-import * as deletionMarks from '../exchanges/deletion_marks.js'
-import {deniesTransientQueues, transientQueueDenial} from '../features.js'
-import {listNamedVhosts} from '../lookup.js'
-import {createVhosts, PermissionCleanupError} from '../permissions/creators.js'
-import * as session from '../session/index.js'
-import {checkRequest} from '../users/lockout.js'
-import {assertSupported, clusterSupports, nodeSupports} from '../versions.js'
-import * as vhosts from '../vhosts/index.js'
-import {exportAll} from './export.js'
+import {HttpError, ignoreError, NothingChanged, ToolError} from '../../../lib/errors.ts'
+import {isObject, isSameJson, type Json, type JsonObject, stringify} from '../../../lib/json.ts'
+import {formatList} from '../../../lib/text.ts'
+import {listItemFeatures, listVhostFeatures} from '../../../model/required_features.ts'
+import {withoutUndefinedDefaultType, withoutUndefinedQueueType} from '../../../model/undefined_queue_type.ts'
+import {rejectionError, suggestComponentPlugin, VhostNotFound} from '../../broker_errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {describeUnwritable, findAmbiguousEntry, findNullEntry, withNullsAsText} from '../../table_values.ts'
+import * as deletionMarks from '../exchanges/deletion_marks.ts'
+import {deniesTransientQueues, transientQueueDenial} from '../features.ts'
+import {listNamedVhosts} from '../lookup.ts'
+import {createVhosts, PermissionCleanupError} from '../permissions/creators.ts'
+import * as session from '../session/index.ts'
+import {checkRequest} from '../users/lockout.ts'
+import {assertSupported, clusterSupports, nodeSupports} from '../versions.ts'
+import * as vhosts from '../vhosts/index.ts'
+import {exportAll} from './export.ts'
 import {
   describeOwner,
   getItems,
@@ -23,7 +23,7 @@ import {
   listArgumentOwners,
   mapItems,
   vhostCategories,
-} from './items.js'
+} from './items.ts'
 
 /**
  * Imports definitions and waits for the broker to finish: `POST /api/definitions`. A failed import is not rolled back.

@@ -1,6 +1,6 @@
-import {sortEntries} from '../../../lib/byte_order.js'
-import {mapValues} from '../../../lib/collections.js'
-import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
+import {sortEntries} from '../../../lib/byte_order.ts'
+import {mapValues} from '../../../lib/collections.ts'
+import {isObject, type Json, type JsonObject} from '../../../lib/json.ts'
 
 /** All definitions by category, such as `users` and `queues`, and the RabbitMQ version. */
 export type Definitions = Record<string, Json>

@@ -1,9 +1,9 @@
-import {ignoreStatus} from '../../../lib/errors.js'
-import type {JsonObject} from '../../../lib/json.js'
-import {ignoreNotFound} from '../../broker_errors.js'
-import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
-import * as parameters from '../parameters.js'
+import {ignoreStatus} from '../../../lib/errors.ts'
+import type {JsonObject} from '../../../lib/json.ts'
+import {ignoreNotFound} from '../../broker_errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {path} from '../../http/path.ts'
+import * as parameters from '../parameters.ts'
 
 /**
  * The component of the runtime parameter with which the broker marks an exchange while deleting it. If the HTTP client

@@ -1,9 +1,9 @@
-import {prefetch} from '../../../lib/parallel.js'
-import type {Exchange} from '../../../model/topology.js'
-import {ignoreNotFound} from '../../broker_errors.js'
-import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
-import {hasRates} from '../statistics.js'
+import {prefetch} from '../../../lib/parallel.ts'
+import type {Exchange} from '../../../model/topology.ts'
+import {ignoreNotFound} from '../../broker_errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {path} from '../../http/path.ts'
+import {hasRates} from '../statistics.ts'
 
 /** The broker rejects a request for more than 500 samples. */
 export const sampleIntervalMs = 2000

@@ -1,7 +1,7 @@
-import {HttpError} from '../../../lib/errors.js'
-import {cachePerClient} from '../../http/cache.js'
-import type {HttpClient} from '../../http/client.js'
-import {nodeSupports} from '../versions.js'
+import {HttpError} from '../../../lib/errors.ts'
+import {cachePerClient} from '../../http/cache.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {nodeSupports} from '../versions.ts'
 
 const getKnownLimit = cachePerClient(async () => ({count: Number.MAX_SAFE_INTEGER}))
 

@@ -1,9 +1,9 @@
-import {Float} from '../../../lib/float.js'
-import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
-import type {HttpClient} from '../../http/client.js'
-import {findAmbiguousEntry, isBinary} from '../../table_values.js'
-import * as session from '../session/index.js'
-import type {Message, MessageProperties, ReceivedMessage} from './index.js'
+import {Float} from '../../../lib/float.ts'
+import {isObject, type Json, type JsonObject} from '../../../lib/json.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {findAmbiguousEntry, isBinary} from '../../table_values.ts'
+import * as session from '../session/index.ts'
+import type {Message, MessageProperties, ReceivedMessage} from './index.ts'
 
 /** The API cannot publish null, and returns it as `undefined`. It replaces non-UTF-8 bytes with a description. */
 const describeUnpublishable = (value: Json): string | undefined => {

@@ -1,10 +1,10 @@
-import {isObject, type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
-import type {HttpClient} from '../../http/client.js'
-import {contains, describeUnwritable} from '../../table_values.js'
-import * as session from '../session/index.js'
-import {nodeSupports} from '../versions.js'
-import {type Message, propertyNames, propertyTypes} from './index.js'
-import {getProperties, hasTooManyCopyKeys} from './losses.js'
+import {isObject, type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {contains, describeUnwritable} from '../../table_values.ts'
+import * as session from '../session/index.ts'
+import {nodeSupports} from '../versions.ts'
+import {type Message, propertyNames, propertyTypes} from './index.ts'
+import {getProperties, hasTooManyCopyKeys} from './losses.ts'
 
 /** The limit of an AMQP short string, such as a property or the name of a header. */
 const isTooLong = (text: string): boolean => Buffer.byteLength(text) > 255

@@ -1,7 +1,7 @@
-import {getProplistValue, parseTerm} from '../../../lib/erlang/parse.js'
-import {Atom, type Term, Tuple} from '../../../lib/erlang/term.js'
-import {ignoreError, ignoreStatus, MissingFromApi} from '../../../lib/errors.js'
-import type {HttpClient} from '../../http/client.js'
+import {getProplistValue, parseTerm} from '../../../lib/erlang/parse.ts'
+import {Atom, type Term, Tuple} from '../../../lib/erlang/term.ts'
+import {ignoreError, ignoreStatus, MissingFromApi} from '../../../lib/errors.ts'
+import type {HttpClient} from '../../http/client.ts'
 
 /**
  * Fetches the application environment of the serving node as printed Erlang terms: `GET /api/config/effective` (since

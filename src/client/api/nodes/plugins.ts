@@ -1,11 +1,11 @@
-import {compareBytes} from '../../../lib/byte_order.js'
-import {ignoreStatus, ToolError} from '../../../lib/errors.js'
-import {isCoreApplication} from '../../../model/erlang_applications.js'
-import type {HttpClient} from '../../http/client.js'
-import * as overview from '../overview.js'
-import {assertStatistics} from '../statistics.js'
-import * as environment from './environment.js'
-import * as nodes from './index.js'
+import {compareBytes} from '../../../lib/byte_order.ts'
+import {ignoreStatus, ToolError} from '../../../lib/errors.ts'
+import {isCoreApplication} from '../../../model/erlang_applications.ts'
+import type {HttpClient} from '../../http/client.ts'
+import * as overview from '../overview.ts'
+import {assertStatistics} from '../statistics.ts'
+import * as environment from './environment.ts'
+import * as nodes from './index.ts'
 
 export interface Plugin {
   name: string

@@ -1,10 +1,10 @@
-import {ignoreStatus, isTransient, TimedOut, ToolError} from '../../../lib/errors.js'
-import {NodeNotRunning} from '../../broker_errors.js'
-import type {HttpClient} from '../../http/client.js'
-import {findListeners} from '../cluster.js'
-import * as health from '../health.js'
-import {noStatistics} from '../statistics.js'
-import * as nodes from './index.js'
+import {ignoreStatus, isTransient, TimedOut, ToolError} from '../../../lib/errors.ts'
+import {NodeNotRunning} from '../../broker_errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {findListeners} from '../cluster.ts'
+import * as health from '../health.ts'
+import {noStatistics} from '../statistics.ts'
+import * as nodes from './index.ts'
 
 /**
  * Returns why a node has not started yet, or `undefined` once it has. The management API responds shortly before the

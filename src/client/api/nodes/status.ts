@@ -1,11 +1,11 @@
-import {ignoreError, StatisticsDisabled} from '../../../lib/errors.js'
-import type {HttpClient} from '../../http/client.js'
-import type {Listener} from '../cluster.js'
-import * as connections from '../connections/index.js'
-import * as health from '../health.js'
-import * as vhosts from '../vhosts/index.js'
-import * as environment from './environment.js'
-import * as nodes from './index.js'
+import {ignoreError, StatisticsDisabled} from '../../../lib/errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import type {Listener} from '../cluster.ts'
+import * as connections from '../connections/index.ts'
+import * as health from '../health.ts'
+import * as vhosts from '../vhosts/index.ts'
+import * as environment from './environment.ts'
+import * as nodes from './index.ts'
 
 /** The fields of `GET /api/overview` that `status` prints. Some describe the cluster, others the serving node. */
 interface StatusOverview {

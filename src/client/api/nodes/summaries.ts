@@ -1,8 +1,8 @@
-import {onStatus} from '../../../lib/errors.js'
-import type {HttpClient} from '../../http/client.js'
-import * as health from '../health.js'
-import * as overview from '../overview.js'
-import * as nodes from './index.js'
+import {onStatus} from '../../../lib/errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import * as health from '../health.ts'
+import * as overview from '../overview.ts'
+import * as nodes from './index.ts'
 
 /** The condition of a cluster member. A field is absent or `undefined` if it is unknown. */
 export interface NodeSummary {

@@ -1,6 +1,6 @@
-import type {HttpClient} from '../../http/client.js'
-import {assertStatistics} from '../statistics.js'
-import * as nodes from './index.js'
+import type {HttpClient} from '../../http/client.ts'
+import {assertStatistics} from '../statistics.ts'
+import * as nodes from './index.ts'
 
 export interface NodeVersion {
   name: string

@@ -1,24 +1,23 @@
-import {getProplistValue, parseTerm, termToString} from '../../../lib/erlang/parse.js'
-import {getPairs, isList, type Term} from '../../../lib/erlang/term.js'
-import {HttpError, ignoreError, MissingFromApi, ToolError} from '../../../lib/errors.js'
-import {mapConcurrently} from '../../../lib/parallel.js'
-import {poll} from '../../../lib/poll.js'
-import {compileBytePatterns} from '../../../model/byte_pattern.js'
-import type {HttpClient} from '../../http/client.js'
-import {AlreadyApplied} from '../../http/guards.js'
-import {path} from '../../http/path.js'
-import {runCheck} from '../../http/revalidation.js'
-import type {ChangeOutcome} from '../../http/unknown_outcomes.js'
-import * as session from '../session/index.js'
-import {noStatistics} from '../statistics.js'
-import {type Grant, isFullAccess, type Permissions} from './grant.js'
+import {getProplistValue, parseTerm, termToString} from '../../../lib/erlang/parse.ts'
+import {getPairs, isList, type Term} from '../../../lib/erlang/term.ts'
+import {HttpError, ignoreError, MissingFromApi, ToolError} from '../../../lib/errors.ts'
+import {mapConcurrently} from '../../../lib/parallel.ts'
+import {poll} from '../../../lib/poll.ts'
+import {compileBytePatterns} from '../../../model/byte_pattern.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {AlreadyApplied} from '../../http/guards.ts'
+import {path} from '../../http/path.ts'
+import {runCheck} from '../../http/revalidation.ts'
+import type {ChangeOutcome} from '../../http/unknown_outcomes.ts'
+import * as session from '../session/index.ts'
+import {noStatistics} from '../statistics.ts'
+import {type Grant, isFullAccess, type Permissions} from './grant.ts'
 
 /** Thrown when virtual hosts were created, but their creator may still have all permissions in them (exit code 3). */
 export class PermissionCleanupError extends ToolError {
-  constructor(
-    readonly vhosts: readonly string[],
-    cause: ToolError,
-  ) {
+  readonly vhosts: readonly string[]
+
+  constructor(vhosts: readonly string[], cause: ToolError) {
     const names = vhosts.map((name) => `'${name}'`).join(', ')
     const subject = vhosts.length === 1 ? `virtual host ${names} was` : `virtual hosts ${names} were`
     super(
@@ -26,6 +25,7 @@ export class PermissionCleanupError extends ToolError {
       'partial',
       {cause},
     )
+    this.vhosts = vhosts
   }
 }
 

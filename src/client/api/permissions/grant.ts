@@ -1,6 +1,6 @@
-import {ignoreStatus} from '../../../lib/errors.js'
-import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
+import {ignoreStatus} from '../../../lib/errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {path} from '../../http/path.ts'
 
 export type Permissions = {
   configure: string

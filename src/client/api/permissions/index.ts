@@ -1,4 +1,4 @@
-import {compareBytes} from '../../../lib/byte_order.js'
+import {compareBytes} from '../../../lib/byte_order.ts'
 import {
   type BrokerError,
   HttpError,
@@ -7,19 +7,19 @@ import {
   onStatus,
   ToolError,
   UnsupportedFeature,
-} from '../../../lib/errors.js'
-import {consumeConcurrently} from '../../../lib/parallel.js'
-import {ExchangeNotFound, emptyIfUnsupported, InvalidRegexp, UserNotFound, VhostNotFound} from '../../broker_errors.js'
-import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
-import {toPartialFailure} from '../../http/unknown_outcomes.js'
-import {findOrList} from '../lookup.js'
-import * as session from '../session/index.js'
-import * as users from '../users/index.js'
-import {nodeSupports} from '../versions.js'
-import * as vhosts from '../vhosts/index.js'
-import {find, type Grant, type Grantee, type Permissions} from './grant.js'
-import {omitInUse, omitTemporary} from './marker.js'
+} from '../../../lib/errors.ts'
+import {consumeConcurrently} from '../../../lib/parallel.ts'
+import {ExchangeNotFound, emptyIfUnsupported, InvalidRegexp, UserNotFound, VhostNotFound} from '../../broker_errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {path} from '../../http/path.ts'
+import {toPartialFailure} from '../../http/unknown_outcomes.ts'
+import {findOrList} from '../lookup.ts'
+import * as session from '../session/index.ts'
+import * as users from '../users/index.ts'
+import {nodeSupports} from '../versions.ts'
+import * as vhosts from '../vhosts/index.ts'
+import {find, type Grant, type Grantee, type Permissions} from './grant.ts'
+import {omitInUse, omitTemporary} from './marker.ts'
 
 export {find, type Grant, type Permissions}
 

@@ -1,6 +1,6 @@
-import {poll} from '../../../lib/poll.js'
-import type {HttpClient} from '../../http/client.js'
-import {countNodes} from '../versions.js'
+import {poll} from '../../../lib/poll.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {countNodes} from '../versions.ts'
 
 /** How long a new user or entry may take to reach every node. With Khepri, a follower can lag by seconds (seen on 4.2.5). */
 export const maxLagMs = 6000

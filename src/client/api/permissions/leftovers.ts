@@ -1,11 +1,11 @@
-import {ignoreStatus} from '../../../lib/errors.js'
-import {awaitAll, mapConcurrently} from '../../../lib/parallel.js'
-import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
-import {writeIf} from '../../http/revalidation.js'
-import * as users from '../users/index.js'
-import {find, type Grant} from './grant.js'
-import {isLeftover, isTemporaryUser, temporaryUserPrefix} from './marker.js'
+import {ignoreStatus} from '../../../lib/errors.ts'
+import {awaitAll, mapConcurrently} from '../../../lib/parallel.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {path} from '../../http/path.ts'
+import {writeIf} from '../../http/revalidation.ts'
+import * as users from '../users/index.ts'
+import {find, type Grant} from './grant.ts'
+import {isLeftover, isTemporaryUser, temporaryUserPrefix} from './marker.ts'
 
 /** Lists the temporary users of runs that have ended: `GET /api/users`. */
 export const listLeftoverUsers = async (client: HttpClient): Promise<string[]> =>

@@ -1,6 +1,6 @@
-import {getProcessKey, hasEnded} from '../../../lib/processes.js'
-import type {HttpClient} from '../../http/client.js'
-import {find, type Grant} from './grant.js'
+import {getProcessKey, hasEnded} from '../../../lib/processes.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {find, type Grant} from './grant.ts'
 
 /** The name of a temporary user: `rmqctl-user-TIME-RANDOM-PROCESS-CALLER`. */
 const userPattern = /^rmqctl-user-([0-9a-z]+)-[0-9a-f]{8}-(\w*)-./s

@@ -1,9 +1,9 @@
-import {poll} from '../../../lib/poll.js'
-import type {HttpClient} from '../../http/client.js'
-import {findOrList, listNamedVhosts} from '../lookup.js'
-import {grantTimeoutMs} from './creators.js'
-import {isFullAccess} from './grant.js'
-import {find, list} from './index.js'
+import {poll} from '../../../lib/poll.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {findOrList, listNamedVhosts} from '../lookup.ts'
+import {grantTimeoutMs} from './creators.ts'
+import {isFullAccess} from './grant.ts'
+import {find, list} from './index.ts'
 
 /**
  * Waits up to five seconds for any other rmqctl process to finish creating one of `vhosts`. Polls

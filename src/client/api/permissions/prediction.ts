@@ -1,9 +1,9 @@
-import {compileBytePatterns} from '../../../model/byte_pattern.js'
-import type {HttpClient} from '../../http/client.js'
-import {MissingPermission} from '../../http/missing_permission.js'
-import type {VhostNeeds} from '../../http/needs.js'
-import * as session from '../session/index.js'
-import {findOwn} from './index.js'
+import {compileBytePatterns} from '../../../model/byte_pattern.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {MissingPermission} from '../../http/missing_permission.ts'
+import type {VhostNeeds} from '../../http/needs.ts'
+import * as session from '../session/index.ts'
+import {findOwn} from './index.ts'
 
 /**
  * Predicts a refusal from the caller's entry, which only an internal administrator can read:

@@ -1,12 +1,12 @@
-import {HttpError, ToolError} from '../../../lib/errors.js'
-import {isObject, tryParse} from '../../../lib/json.js'
-import type {Access, AccessOptions, AccessProvider, HttpClient, SendAs} from '../../http/client.js'
-import type {HttpRequest} from '../../http/endpoint.js'
-import {DryRunEnd} from '../../http/guards.js'
-import {MissingPermission} from '../../http/missing_permission.js'
-import {listNeeds} from '../../http/needs.js'
-import * as session from '../session/index.js'
-import type {Delegation, Host} from './delegation.js'
+import {HttpError, ToolError} from '../../../lib/errors.ts'
+import {isObject, tryParse} from '../../../lib/json.ts'
+import type {Access, AccessOptions, AccessProvider, HttpClient, SendAs} from '../../http/client.ts'
+import type {HttpRequest} from '../../http/endpoint.ts'
+import {DryRunEnd} from '../../http/guards.ts'
+import {MissingPermission} from '../../http/missing_permission.ts'
+import {listNeeds} from '../../http/needs.ts'
+import * as session from '../session/index.ts'
+import type {Delegation, Host} from './delegation.ts'
 
 /** How often a request starts anew, as after the deletion of its temporary user. */
 const maxAttempts = 5
@@ -45,7 +45,7 @@ export class TemporaryAccess implements AccessProvider {
   }
 
   async hold(client: HttpClient, vhost: string, options: AccessOptions): Promise<Access> {
-    const {Delegation} = await import('./delegation.js')
+    const {Delegation} = await import('./delegation.ts')
     if (this.#isClosed) return 'unavailable'
     this.#delegation ??= new Delegation(this.#host)
     return this.#delegation.hold(client, vhost, options)
@@ -86,7 +86,7 @@ export class TemporaryAccess implements AccessProvider {
     } catch (error) {
       // The write with which a dry run ends shows whether the real run could begin.
       for (const needs of error instanceof DryRunEnd ? listNeeds(request) : [])
-        await (await import('./prediction.js')).assertPermitted(client, needs)
+        await (await import('./prediction.ts')).assertPermitted(client, needs)
       const refused = number < maxAttempts ? listRefused(request, error) : []
       const accesses = await this.#cure(client, refused)
       // The caller's entry may be newer than the refusal.

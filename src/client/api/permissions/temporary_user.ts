@@ -1,13 +1,13 @@
 import {createHash, randomBytes} from 'node:crypto'
-import {clock} from '../../../lib/clock.js'
-import {HttpError, ignoreStatus, isForbidden, onStatus, UnknownOutcome} from '../../../lib/errors.js'
-import type {PasswordCredentials} from '../../http/auth.js'
-import type {HttpClient, SendAs} from '../../http/client.js'
-import {MissingPermission} from '../../http/missing_permission.js'
-import {path} from '../../http/path.js'
-import type {Permissions} from './grant.js'
-import {maxLagMs, pollThroughLag} from './lag.js'
-import {toTemporaryName} from './marker.js'
+import {clock} from '../../../lib/clock.ts'
+import {HttpError, ignoreStatus, isForbidden, onStatus, UnknownOutcome} from '../../../lib/errors.ts'
+import type {PasswordCredentials} from '../../http/auth.ts'
+import type {HttpClient, SendAs} from '../../http/client.ts'
+import {MissingPermission} from '../../http/missing_permission.ts'
+import {path} from '../../http/path.ts'
+import type {Permissions} from './grant.ts'
+import {maxLagMs, pollThroughLag} from './lag.ts'
+import {toTemporaryName} from './marker.ts'
 
 /** Whether the broker has refused a login, or a request for a missing permission. */
 export const isRefusal = (error: unknown): boolean =>

@@ -1,11 +1,11 @@
 /** Khepri deletes topic permissions with their exchange, so that users are unrestricted once it is declared again. */
 
-import {ToolError} from '../../../lib/errors.js'
-import {toClause} from '../../../lib/text.js'
-import {supports} from '../../../model/capabilities.js'
-import type {HttpClient} from '../../http/client.js'
-import * as versions from '../versions.js'
-import {listTopicsInVhost, setTopic, type TopicGrant} from './index.js'
+import {ToolError} from '../../../lib/errors.ts'
+import {toClause} from '../../../lib/text.ts'
+import {supports} from '../../../model/capabilities.ts'
+import type {HttpClient} from '../../http/client.ts'
+import * as versions from '../versions.ts'
+import {listTopicsInVhost, setTopic, type TopicGrant} from './index.ts'
 
 /** Whether every node accepts a topic permission for an exchange that does not exist. */
 export const canKeepTopicGrants = async (client: HttpClient): Promise<boolean> =>

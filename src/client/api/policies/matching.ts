@@ -1,13 +1,13 @@
-import {ignoreError} from '../../../lib/errors.js'
-import {listMatching} from '../../../model/effective_policy.js'
-import type {NamedPolicy} from '../../../model/policy.js'
-import {ignoreNotFound, QueueNotFound, VhostNotFound} from '../../broker_errors.js'
-import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
-import * as overview from '../overview.js'
-import * as queues from '../queues/index.js'
-import {assertSupported} from '../versions.js'
-import * as policies from './index.js'
+import {ignoreError} from '../../../lib/errors.ts'
+import {listMatching} from '../../../model/effective_policy.ts'
+import type {NamedPolicy} from '../../../model/policy.ts'
+import {ignoreNotFound, QueueNotFound, VhostNotFound} from '../../broker_errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {path} from '../../http/path.ts'
+import * as overview from '../overview.ts'
+import * as queues from '../queues/index.ts'
+import {assertSupported} from '../versions.ts'
+import * as policies from './index.ts'
 
 /**
  * Lists the policies that match a queue's name and can apply to its type, the one in effect first:

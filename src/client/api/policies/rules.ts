@@ -1,18 +1,18 @@
-import {groupBy} from '../../../lib/collections.js'
-import {ignoreError, ignoreStatus} from '../../../lib/errors.js'
-import {concurrency, mapConcurrently} from '../../../lib/parallel.js'
-import {supports} from '../../../model/capabilities.js'
+import {groupBy} from '../../../lib/collections.ts'
+import {ignoreError, ignoreStatus} from '../../../lib/errors.ts'
+import {concurrency, mapConcurrently} from '../../../lib/parallel.ts'
+import {supports} from '../../../model/capabilities.ts'
 import {
   combinePolicies,
   findUnknownPolicy,
   type PolicyRules,
   resolvePossiblePolicies,
-} from '../../../model/effective_policy.js'
-import type {Queue} from '../../../model/queue.js'
-import {VhostNotFound} from '../../broker_errors.js'
-import type {HttpClient} from '../../http/client.js'
-import * as overview from '../overview.js'
-import {listInVhost} from './index.js'
+} from '../../../model/effective_policy.ts'
+import type {Queue} from '../../../model/queue.ts'
+import {VhostNotFound} from '../../broker_errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import * as overview from '../overview.ts'
+import {listInVhost} from './index.ts'
 
 /** Fetches the policies of a virtual host, or of all: `GET /api/policies[/{vhost}]` and `GET /api/operator-policies[/{vhost}]`. */
 export async function fetchPolicyRules(client: HttpClient, vhost: string | undefined): Promise<PolicyRules> {

@@ -1,7 +1,7 @@
-import {HttpError, ignoreStatus, NoSuchObject, ToolError} from '../../../lib/errors.js'
-import {findClosestMatch} from '../../../lib/suggestion.js'
-import {formatList, selectPlural} from '../../../lib/text.js'
-import type {Queue} from '../../../model/queue.js'
+import {HttpError, ignoreStatus, NoSuchObject, ToolError} from '../../../lib/errors.ts'
+import {findClosestMatch} from '../../../lib/suggestion.ts'
+import {formatList, selectPlural} from '../../../lib/text.ts'
+import type {Queue} from '../../../model/queue.ts'
 import {
   availabilityFields,
   countOf,
@@ -9,8 +9,8 @@ import {
   isAvailable,
   QueueUnavailable,
   totalFields,
-} from '../../../model/queue_counts.js'
-import {listQueueFeatures} from '../../../model/required_features.js'
+} from '../../../model/queue_counts.ts'
+import {listQueueFeatures} from '../../../model/required_features.ts'
 import {
   AmqpError,
   DeleteConditionFailed,
@@ -18,23 +18,23 @@ import {
   objectNotFoundError,
   QueueNotFound,
   rejectionError,
-} from '../../broker_errors.js'
-import {selectFields} from '../../data_sources.js'
-import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
-import {runCheck} from '../../http/revalidation.js'
-import type {ChangeOutcome} from '../../http/unknown_outcomes.js'
-import {assertWritable} from '../../table_values.js'
-import * as nodes from '../nodes/index.js'
-import * as session from '../session/index.js'
-import {noStatistics} from '../statistics.js'
-import {assertSupported, nodeSupports} from '../versions.js'
-import * as vhosts from '../vhosts/index.js'
-import {list} from './listing.js'
-import {hasCounts} from './request.js'
-import {hasOwnCounts, isNotFoundConclusive, normalizeQueue, queryQueue} from './single.js'
-import {awaitCounts} from './totals.js'
-import {listUnavailable} from './unavailable.js'
+} from '../../broker_errors.ts'
+import {selectFields} from '../../data_sources.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {path} from '../../http/path.ts'
+import {runCheck} from '../../http/revalidation.ts'
+import type {ChangeOutcome} from '../../http/unknown_outcomes.ts'
+import {assertWritable} from '../../table_values.ts'
+import * as nodes from '../nodes/index.ts'
+import * as session from '../session/index.ts'
+import {noStatistics} from '../statistics.ts'
+import {assertSupported, nodeSupports} from '../versions.ts'
+import * as vhosts from '../vhosts/index.ts'
+import {list} from './listing.ts'
+import {hasCounts} from './request.ts'
+import {hasOwnCounts, isNotFoundConclusive, normalizeQueue, queryQueue} from './single.ts'
+import {awaitCounts} from './totals.ts'
+import {listUnavailable} from './unavailable.ts'
 
 export type {Queue}
 export {hasStaleCounts, list}

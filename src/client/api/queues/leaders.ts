@@ -1,12 +1,12 @@
-import {compareBytes} from '../../../lib/byte_order.js'
-import {countBy, groupBy, groupValues} from '../../../lib/collections.js'
-import {MissingFromApi} from '../../../lib/errors.js'
-import {poll} from '../../../lib/poll.js'
-import type {Queue} from '../../../model/queue.js'
-import type {HttpClient} from '../../http/client.js'
-import * as nodes from '../nodes/index.js'
-import {noStatistics} from '../statistics.js'
-import {nodeSupports} from '../versions.js'
+import {compareBytes} from '../../../lib/byte_order.ts'
+import {countBy, groupBy, groupValues} from '../../../lib/collections.ts'
+import {MissingFromApi} from '../../../lib/errors.ts'
+import {poll} from '../../../lib/poll.ts'
+import type {Queue} from '../../../model/queue.ts'
+import type {HttpClient} from '../../http/client.ts'
+import * as nodes from '../nodes/index.ts'
+import {noStatistics} from '../statistics.ts'
+import {nodeSupports} from '../versions.ts'
 
 /** The number of leaders on a node, by queue type. */
 export interface LeaderCounts {

@@ -1,12 +1,12 @@
-import {InvalidName, ignoreError, ignoreStatus} from '../../../lib/errors.js'
-import {mapConcurrently} from '../../../lib/parallel.js'
-import {countsFromStatistics, type Queue} from '../../../model/queue.js'
-import {isAvailable, totalFields} from '../../../model/queue_counts.js'
-import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
-import {noStatistics} from '../statistics.js'
-import {listContentsOrEmpty} from '../vhosts/contents.js'
-import {addPolicyFields, listOptionalFields, listWithStatistics, mergeStatistics} from './merged_listing.js'
+import {InvalidName, ignoreError, ignoreStatus} from '../../../lib/errors.ts'
+import {mapConcurrently} from '../../../lib/parallel.ts'
+import {countsFromStatistics, type Queue} from '../../../model/queue.ts'
+import {isAvailable, totalFields} from '../../../model/queue_counts.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {path} from '../../http/path.ts'
+import {noStatistics} from '../statistics.ts'
+import {listContentsOrEmpty} from '../vhosts/contents.ts'
+import {addPolicyFields, listOptionalFields, listWithStatistics, mergeStatistics} from './merged_listing.ts'
 import {
   createRequest,
   hasCounts,
@@ -15,9 +15,9 @@ import {
   type QueueRequest,
   queueShape,
   toQuery,
-} from './request.js'
-import {hasOwnCounts, isNotFoundConclusive, normalizeQueue, queryQueue} from './single.js'
-import {awaitCounts, listWithTotals} from './totals.js'
+} from './request.ts'
+import {hasOwnCounts, isNotFoundConclusive, normalizeQueue, queryQueue} from './single.ts'
+import {awaitCounts, listWithTotals} from './totals.ts'
 
 interface ListOptions extends NameFilter {
   /**

@@ -1,24 +1,24 @@
 /** Merges the current fields of queues with the fields that only their statistics have. */
 
-import {ignoreError, TimedOut} from '../../../lib/errors.js'
-import type {Queue} from '../../../model/queue.js'
+import {ignoreError, TimedOut} from '../../../lib/errors.ts'
+import type {Queue} from '../../../model/queue.ts'
 import {
   availabilityFields,
   isAvailable,
   mqttQos0Type,
   totalFields,
   withOutageState,
-} from '../../../model/queue_counts.js'
-import {keyOf} from '../../../model/topology.js'
-import {selectFields, statisticsDelayMs} from '../../data_sources.js'
-import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
-import {awaitNewObjects} from '../new_objects.js'
-import {withEffectivePolicies} from '../policies/rules.js'
-import {assertStatistics, hasStatistics, noStatistics} from '../statistics.js'
-import {hasCounts, indexByKey, isTiedToClient, lifetimeFields, type QueueRequest, toQuery} from './request.js'
-import {normalizeQueue} from './single.js'
-import {listWithTotals} from './totals.js'
+} from '../../../model/queue_counts.ts'
+import {keyOf} from '../../../model/topology.ts'
+import {selectFields, statisticsDelayMs} from '../../data_sources.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {path} from '../../http/path.ts'
+import {awaitNewObjects} from '../new_objects.ts'
+import {withEffectivePolicies} from '../policies/rules.ts'
+import {assertStatistics, hasStatistics, noStatistics} from '../statistics.ts'
+import {hasCounts, indexByKey, isTiedToClient, lifetimeFields, type QueueRequest, toQuery} from './request.ts'
+import {normalizeQueue} from './single.ts'
+import {listWithTotals} from './totals.ts'
 
 /**
  * Returns the `availabilityFields` if `fields` include a message count, because the counts of a queue that is down are

@@ -7,16 +7,16 @@ import {
   NoSuchObject,
   type ToolError,
   UnsupportedFeature,
-} from '../../../lib/errors.js'
-import {consumeConcurrently} from '../../../lib/parallel.js'
-import type {Queue} from '../../../model/queue.js'
-import {ignoreNotFound, objectNotFoundError, rejectionError} from '../../broker_errors.js'
-import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
-import {queueTotalsOnly} from '../statistics.js'
-import {assertSupported, nodeSupports} from '../versions.js'
-import {list as listQueues} from './listing.js'
-import {describeWrongType, listQuorumQueues, queueNotFoundError} from './replicas.js'
+} from '../../../lib/errors.ts'
+import {consumeConcurrently} from '../../../lib/parallel.ts'
+import type {Queue} from '../../../model/queue.ts'
+import {ignoreNotFound, objectNotFoundError, rejectionError} from '../../broker_errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {path} from '../../http/path.ts'
+import {queueTotalsOnly} from '../statistics.ts'
+import {assertSupported, nodeSupports} from '../versions.ts'
+import {list as listQueues} from './listing.ts'
+import {describeWrongType, listQuorumQueues, queueNotFoundError} from './replicas.ts'
 
 /** The keys are the column headings of `rabbitmq-queues quorum_status`, which depend on the version. */
 type ReplicaStatus = Readonly<Record<string, string | number | bigint | null>>

@@ -1,16 +1,16 @@
-import {clock} from '../../../lib/clock.js'
-import {countBy} from '../../../lib/collections.js'
-import {HttpError, NoSuchObject, ToolError, UsageError} from '../../../lib/errors.js'
-import {mapConcurrently} from '../../../lib/parallel.js'
-import {poll} from '../../../lib/poll.js'
-import type {Queue} from '../../../model/queue.js'
-import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
-import * as nodes from '../nodes/index.js'
-import * as session from '../session/index.js'
-import {queueTotalsOnly} from '../statistics.js'
-import {assertSupported, nodeSupports} from '../versions.js'
-import {list} from './listing.js'
+import {clock} from '../../../lib/clock.ts'
+import {countBy} from '../../../lib/collections.ts'
+import {HttpError, NoSuchObject, ToolError, UsageError} from '../../../lib/errors.ts'
+import {mapConcurrently} from '../../../lib/parallel.ts'
+import {poll} from '../../../lib/poll.ts'
+import type {Queue} from '../../../model/queue.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {path} from '../../http/path.ts'
+import * as nodes from '../nodes/index.ts'
+import * as session from '../session/index.ts'
+import {queueTotalsOnly} from '../statistics.ts'
+import {assertSupported, nodeSupports} from '../versions.ts'
+import {list} from './listing.ts'
 
 type QueueRef = Pick<Queue, 'vhost' | 'name'>
 
@@ -236,11 +236,11 @@ const reasonMessages: Record<string, string> = {
 
 /** Thrown when the broker or rmqctl refuses to change the replicas of one queue (69), or the change times out (75). */
 class ReplicaChangeError extends ToolError {
-  constructor(
-    readonly reason: string,
-    text = reason,
-  ) {
+  readonly reason: string
+
+  constructor(reason: string, text = reason) {
     super(text, reason === 'timeout' ? 'temporary' : 'unavailable', {layout: 'block'})
+    this.reason = reason
   }
 }
 

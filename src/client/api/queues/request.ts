@@ -1,9 +1,9 @@
-import {escapePattern} from '../../../lib/text.js'
-import type {Queue} from '../../../model/queue.js'
-import {totalFields} from '../../../model/queue_counts.js'
-import {keyOf} from '../../../model/topology.js'
-import type {HttpClient} from '../../http/client.js'
-import {normalizeQueue} from './single.js'
+import {escapePattern} from '../../../lib/text.ts'
+import type {Queue} from '../../../model/queue.ts'
+import {totalFields} from '../../../model/queue_counts.ts'
+import {keyOf} from '../../../model/topology.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {normalizeQueue} from './single.ts'
 
 /** Selects the queue with a name, or up to 500 queues whose names start with a prefix. */
 export interface NameFilter {

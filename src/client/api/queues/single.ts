@@ -1,13 +1,13 @@
-import {ignoreStatus, NoResponse, onStatus} from '../../../lib/errors.js'
-import type {Queue} from '../../../model/queue.js'
-import {availabilityFields, completeMqttQos0Queue, countOf, hasStaleCounts} from '../../../model/queue_counts.js'
-import {keyOf} from '../../../model/topology.js'
-import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
-import * as session from '../session/index.js'
-import {noStatistics, queueTotalsOnly} from '../statistics.js'
-import {clusterSupports, countNodes} from '../versions.js'
-import {assertNotHidden} from '../vhosts/access.js'
+import {ignoreStatus, NoResponse, onStatus} from '../../../lib/errors.ts'
+import type {Queue} from '../../../model/queue.ts'
+import {availabilityFields, completeMqttQos0Queue, countOf, hasStaleCounts} from '../../../model/queue_counts.ts'
+import {keyOf} from '../../../model/topology.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {path} from '../../http/path.ts'
+import * as session from '../session/index.ts'
+import {noStatistics, queueTotalsOnly} from '../statistics.ts'
+import {clusterSupports, countNodes} from '../versions.ts'
+import {assertNotHidden} from '../vhosts/access.ts'
 
 /** The most objects, such as queues or exchanges, that are requested one by one. Beyond it, a listing is cheaper. */
 export const maxNamedObjects = 20

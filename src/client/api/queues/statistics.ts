@@ -1,10 +1,10 @@
-import {HttpError} from '../../../lib/errors.js'
-import {toPrefixPattern} from '../../../model/byte_pattern.js'
-import type {Queue} from '../../../model/queue.js'
-import {availabilityFields, isAvailable, totalFields} from '../../../model/queue_counts.js'
-import {ignoreNotFound} from '../../broker_errors.js'
-import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
+import {HttpError} from '../../../lib/errors.ts'
+import {toPrefixPattern} from '../../../model/byte_pattern.ts'
+import type {Queue} from '../../../model/queue.ts'
+import {availabilityFields, isAvailable, totalFields} from '../../../model/queue_counts.ts'
+import {ignoreNotFound} from '../../broker_errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {path} from '../../http/path.ts'
 import {
   type MessageStats,
   type MetricDetails,
@@ -12,10 +12,10 @@ import {
   queueTotalsOnly,
   rateColumns,
   trendQuery,
-} from '../statistics.js'
-import {listVisible, toListPath} from '../vhosts/contents.js'
-import * as vhosts from '../vhosts/index.js'
-import {normalizeQueue, queryQueue} from './single.js'
+} from '../statistics.ts'
+import {listVisible, toListPath} from '../vhosts/contents.ts'
+import * as vhosts from '../vhosts/index.ts'
+import {normalizeQueue, queryQueue} from './single.ts'
 
 export interface MonitoredQueue extends Partial<Queue> {
   vhost: string

@@ -1,17 +1,17 @@
-import {InvalidName, ignoreError, ToolError} from '../../../lib/errors.js'
-import {mapConcurrently} from '../../../lib/parallel.js'
-import type {Queue} from '../../../model/queue.js'
+import {InvalidName, ignoreError, ToolError} from '../../../lib/errors.ts'
+import {mapConcurrently} from '../../../lib/parallel.ts'
+import type {Queue} from '../../../model/queue.ts'
 import {
   availabilityFields,
   countOf,
   describeOutage,
   isAvailable,
   QueueUnavailable,
-} from '../../../model/queue_counts.js'
-import type {HttpClient} from '../../http/client.js'
-import * as nodes from '../nodes/index.js'
-import {list} from './listing.js'
-import {isNotFoundConclusive, maxNamedObjects, queryQueue, treatsDownQueuesAsMissing} from './single.js'
+} from '../../../model/queue_counts.ts'
+import type {HttpClient} from '../../http/client.ts'
+import * as nodes from '../nodes/index.ts'
+import {list} from './listing.ts'
+import {isNotFoundConclusive, maxNamedObjects, queryQueue, treatsDownQueuesAsMissing} from './single.ts'
 
 const fields = ['vhost', 'name', ...availabilityFields]
 

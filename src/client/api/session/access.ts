@@ -1,9 +1,9 @@
-import {ignoreStatus} from '../../../lib/errors.js'
-import type {HttpClient} from '../../http/client.js'
-import {isAddressable, path} from '../../http/path.js'
-import {noStatistics} from '../statistics.js'
-import * as vhosts from '../vhosts/index.js'
-import * as session from './index.js'
+import {ignoreStatus} from '../../../lib/errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {isAddressable, path} from '../../http/path.ts'
+import {noStatistics} from '../statistics.ts'
+import * as vhosts from '../vhosts/index.ts'
+import * as session from './index.ts'
 
 /**
  * Returns a message to show with an empty list if the user is no administrator and has no permissions in `vhost` (by

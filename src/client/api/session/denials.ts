@@ -1,10 +1,10 @@
-import {type Denial, ignoreError, ToolError} from '../../../lib/errors.js'
-import type {HttpClient} from '../../http/client.js'
-import type {MissingPermission} from '../../http/missing_permission.js'
-import type {Need} from '../../http/needs.js'
-import {find as findGrant, isFullAccess} from '../permissions/grant.js'
-import {exists as vhostExists} from '../vhosts/access.js'
-import {canMonitor, describeGrant, parseTags, whoami} from './index.js'
+import {type Denial, ignoreError, ToolError} from '../../../lib/errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import type {MissingPermission} from '../../http/missing_permission.ts'
+import type {Need} from '../../http/needs.ts'
+import {find as findGrant, isFullAccess} from '../permissions/grant.ts'
+import {exists as vhostExists} from '../vhosts/access.ts'
+import {canMonitor, describeGrant, parseTags, whoami} from './index.ts'
 
 /**
  * Tells whether an error is a refused `login` or a missing `permission`, if necessary with `GET /api/whoami` (cached).

@@ -1,8 +1,8 @@
-import {InvalidName, ignoreError, ToolError} from '../../../lib/errors.js'
-import {cachePerClient} from '../../http/cache.js'
-import type {HttpClient} from '../../http/client.js'
-import {accessKinds, type Need} from '../../http/needs.js'
-import {findLasting} from '../permissions/marker.js'
+import {InvalidName, ignoreError, ToolError} from '../../../lib/errors.ts'
+import {cachePerClient} from '../../http/cache.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {accessKinds, type Need} from '../../http/needs.ts'
+import {findLasting} from '../permissions/marker.ts'
 
 export interface CurrentUser {
   name: string

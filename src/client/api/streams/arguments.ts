@@ -1,6 +1,6 @@
-import {UsageError} from '../../../lib/errors.js'
-import {supports} from '../../../model/capabilities.js'
-import {secondsPerAgeUnit} from '../../../model/retention.js'
+import {UsageError} from '../../../lib/errors.ts'
+import {supports} from '../../../model/capabilities.ts'
+import {secondsPerAgeUnit} from '../../../model/retention.ts'
 
 /** The flags that define the partitions of a super stream. Binding keys are called routing keys up to 3.x. */
 export interface PartitionOptions {

@@ -1,9 +1,9 @@
 /** @see https://www.rabbitmq.com/docs/passwords#credential-validation */
 
-import {getProplistValue} from '../../../lib/erlang/parse.js'
-import {Atom} from '../../../lib/erlang/term.js'
-import type {HttpClient} from '../../http/client.js'
-import * as environment from '../nodes/environment.js'
+import {getProplistValue} from '../../../lib/erlang/parse.ts'
+import {Atom} from '../../../lib/erlang/term.ts'
+import type {HttpClient} from '../../http/client.ts'
+import * as environment from '../nodes/environment.ts'
 
 /**
  * Reconstructs the message with which the broker's `credential_validator` rejects a password, because the API's error

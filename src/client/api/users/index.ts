@@ -8,16 +8,16 @@ import {
   ToolError,
   translateStatus,
   UnexpectedResponse,
-} from '../../../lib/errors.js'
-import {rejectionError, UserExists, UserNotFound} from '../../broker_errors.js'
-import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
-import {runCheck} from '../../http/revalidation.js'
-import {omitInUse} from '../permissions/marker.js'
-import {listReplaced, type PlanUpdate, readModifyWrite} from '../read_modify_write.js'
-import {type CurrentUser, parseTags} from '../session/index.js'
-import {assertStorableTags} from '../tags.js'
-import {findRejectionMessage} from './credential_validator.js'
+} from '../../../lib/errors.ts'
+import {rejectionError, UserExists, UserNotFound} from '../../broker_errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {path} from '../../http/path.ts'
+import {runCheck} from '../../http/revalidation.ts'
+import {omitInUse} from '../permissions/marker.ts'
+import {listReplaced, type PlanUpdate, readModifyWrite} from '../read_modify_write.ts'
+import {type CurrentUser, parseTags} from '../session/index.ts'
+import {assertStorableTags} from '../tags.ts'
+import {findRejectionMessage} from './credential_validator.ts'
 
 /** A user without the password hash, which the API may omit. See `listWithHashes`. */
 export type User = CurrentUser
@@ -214,7 +214,7 @@ export async function setTags(client: HttpClient, name: string, tags: string[]):
 
 async function update(client: HttpClient, name: string, plan: PlanUpdate): Promise<void> {
   // The client would otherwise load it between the read and the write, when other changes can be lost.
-  await import('./lockout.js')
+  await import('./lockout.ts')
   const credentials = await client.login.getCredentials()
   // The old password works again only if its change was undone. `Login` would test a refused one twice, three seconds apart.
   const observer =

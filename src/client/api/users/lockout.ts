@@ -1,10 +1,10 @@
-import {NothingChanged} from '../../../lib/errors.js'
-import {isObject, type JsonObject} from '../../../lib/json.js'
-import {isWellFormedHash, matchesStoredHash} from '../../../model/password_hashes.js'
-import type {HttpClient} from '../../http/client.js'
-import type {ChangeRequest} from '../../http/options.js'
-import {omitTemporary} from '../permissions/marker.js'
-import type {CurrentUser} from '../session/index.js'
+import {NothingChanged} from '../../../lib/errors.ts'
+import {isObject, type JsonObject} from '../../../lib/json.ts'
+import {isWellFormedHash, matchesStoredHash} from '../../../model/password_hashes.ts'
+import type {HttpClient} from '../../http/client.ts'
+import type {ChangeRequest} from '../../http/options.ts'
+import {omitTemporary} from '../permissions/marker.ts'
+import type {CurrentUser} from '../session/index.ts'
 
 /** The fields that change, such as `tags` and `password`, by user name. `undefined` means that the user is deleted. */
 type UserChanges = ReadonlyMap<string, JsonObject | undefined>

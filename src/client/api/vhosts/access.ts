@@ -1,12 +1,12 @@
-import {HttpError, InvalidName, onStatus, ToolError} from '../../../lib/errors.js'
-import {findClosestMatch} from '../../../lib/suggestion.js'
-import {VhostNotFound} from '../../broker_errors.js'
-import type {HttpClient} from '../../http/client.js'
-import {MissingPermission} from '../../http/missing_permission.js'
-import {path} from '../../http/path.js'
-import * as session from '../session/index.js'
-import {noStatistics} from '../statistics.js'
-import {listNames} from './listing.js'
+import {HttpError, InvalidName, onStatus, ToolError} from '../../../lib/errors.ts'
+import {findClosestMatch} from '../../../lib/suggestion.ts'
+import {VhostNotFound} from '../../broker_errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {MissingPermission} from '../../http/missing_permission.ts'
+import {path} from '../../http/path.ts'
+import * as session from '../session/index.ts'
+import {noStatistics} from '../statistics.ts'
+import {listNames} from './listing.ts'
 
 /**
  * Whether a virtual host exists and is visible to the user: `GET /api/vhosts/{name}`. Falls back to `GET /api/vhosts`,

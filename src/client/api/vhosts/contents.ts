@@ -1,8 +1,8 @@
-import {HttpError, InvalidName, ignoreError, UnsupportedFeature} from '../../../lib/errors.js'
-import {emptyIfUnsupported, VhostNotFound} from '../../broker_errors.js'
-import type {HttpClient} from '../../http/client.js'
-import {path} from '../../http/path.js'
-import {assertExists, explainNotFound} from './access.js'
+import {HttpError, InvalidName, ignoreError, UnsupportedFeature} from '../../../lib/errors.ts'
+import {emptyIfUnsupported, VhostNotFound} from '../../broker_errors.ts'
+import type {HttpClient} from '../../http/client.ts'
+import {path} from '../../http/path.ts'
+import {assertExists, explainNotFound} from './access.ts'
 
 /**
  * Lists the objects of one type in a virtual host: `GET /api/{resource}/{vhost}`, or `GET /api/{resource}` for a name

@@ -1,6 +1,6 @@
-import type {HttpClient} from '../../http/client.js'
-import {noStatistics} from '../statistics.js'
-import {nodeSupports} from '../versions.js'
+import type {HttpClient} from '../../http/client.ts'
+import {noStatistics} from '../statistics.ts'
+import {nodeSupports} from '../versions.ts'
 
 export type Vhost = {
   name: string

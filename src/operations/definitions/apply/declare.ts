@@ -1,9 +1,9 @@
-import type {HttpClient} from '../../../client/http/client.js'
-import {ToolError} from '../../../lib/errors.js'
-import {type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
-import type {DefinitionItem, FindableKind} from '../kinds/kind.js'
-import {listDifferences} from '../kinds/values.js'
-import {findUnusableQueues} from '../plan/unusable_queues.js'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {ToolError} from '../../../lib/errors.ts'
+import {type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.ts'
+import type {DefinitionItem, FindableKind} from '../kinds/kind.ts'
+import {listDifferences} from '../kinds/values.ts'
+import {findUnusableQueues} from '../plan/unusable_queues.ts'
 
 /**
  * Creates a queue or an exchange unless an identical one exists, and returns whether it did. It compares them itself,

@@ -1,9 +1,9 @@
-import {NothingChanged, ToolError} from '../../../lib/errors.js'
-import {isSameJson, type JsonObject, omitFields, toCanonicalJson} from '../../../lib/json.js'
-import {parseUserJson} from '../../../lib/user_json.js'
-import {toRiskKey} from '../../../model/risks/risk.js'
-import type {Comparison} from '../plan/comparison.js'
-import {toPlanJson} from '../report/report.js'
+import {NothingChanged, ToolError} from '../../../lib/errors.ts'
+import {isSameJson, type JsonObject, omitFields, toCanonicalJson} from '../../../lib/json.ts'
+import {parseUserJson} from '../../../lib/user_json.ts'
+import {toRiskKey} from '../../../model/risks/risk.ts'
+import type {Comparison} from '../plan/comparison.ts'
+import {toPlanJson} from '../report/report.ts'
 
 /**
  * Parses the output of `diff --json`.

@@ -1,8 +1,8 @@
 import {createHash} from 'node:crypto'
-import {groupBy} from '../../../lib/collections.js'
-import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
-import {temporaryPolicyPrefix} from '../../temporary.js'
-import type {Change} from '../plan/plan.js'
+import {groupBy} from '../../../lib/collections.ts'
+import {type JsonObject, toCanonicalJson} from '../../../lib/json.ts'
+import {temporaryPolicyPrefix} from '../../temporary.ts'
+import type {Change} from '../plan/plan.ts'
 
 /**
  * Orders policy changes so that every queue has either its old or its new policy at all times:

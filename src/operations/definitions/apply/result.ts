@@ -1,22 +1,22 @@
-import type {HttpClient} from '../../../client/http/client.js'
-import {groupBy} from '../../../lib/collections.js'
-import {ignoreError, ToolError} from '../../../lib/errors.js'
-import {awaitInOrder} from '../../../lib/parallel.js'
-import {formatList} from '../../../lib/text.js'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {groupBy} from '../../../lib/collections.ts'
+import {ignoreError, ToolError} from '../../../lib/errors.ts'
+import {awaitInOrder} from '../../../lib/parallel.ts'
+import {formatList} from '../../../lib/text.ts'
 import {
   type EffectiveSettings,
   listChangedSettings,
   listPossibleSettings,
   type QueueState,
-} from '../../../model/behaviour/settings.js'
-import {user} from '../kinds/index.js'
-import {itemKeyOf} from '../kinds/kind.js'
-import {redactReason} from '../load/secrets.js'
-import type {Comparison} from '../plan/comparison.js'
-import {movesMessages, type Plan, vhostNameOf} from '../plan/plan.js'
-import {loadPlanState} from '../plan/risks.js'
-import {findUnusableQueues} from '../plan/unusable_queues.js'
-import type {Execution} from './revalidate.js'
+} from '../../../model/behaviour/settings.ts'
+import {user} from '../kinds/index.ts'
+import {itemKeyOf} from '../kinds/kind.ts'
+import {redactReason} from '../load/secrets.ts'
+import type {Comparison} from '../plan/comparison.ts'
+import {movesMessages, type Plan, vhostNameOf} from '../plan/plan.ts'
+import {loadPlanState} from '../plan/risks.ts'
+import {findUnusableQueues} from '../plan/unusable_queues.ts'
+import type {Execution} from './revalidate.ts'
 
 /**
  * Marks an applied change as failed if its object still differs, or if its queue has other effective settings than

@@ -1,12 +1,16 @@
 import {Document, type Node, Pair, Scalar, YAMLMap, YAMLSeq} from 'yaml'
 
-import {Float} from '../../../lib/float.js'
-import {isObject, type Json, type JsonObject, type JsonObjectWith, type JsonWith, stringify} from '../../../lib/json.js'
-import {escapeControlCharacters} from '../../../output/terminal.js'
+import {Float} from '../../../lib/float.ts'
+import {isObject, type Json, type JsonObject, type JsonObjectWith, type JsonWith, stringify} from '../../../lib/json.ts'
+import {escapeControlCharacters} from '../../../output/terminal.ts'
 
 /** A string that contains `${env:NAME}` references and is serialised without escaping `${`. */
 export class InterpolatedString {
-  constructor(readonly text: string) {}
+  readonly text: string
+
+  constructor(text: string) {
+    this.text = text
+  }
 }
 
 /** Definitions, or one object in them, with `${env:NAME}` references in place of secrets. */

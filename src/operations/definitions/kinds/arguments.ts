@@ -1,10 +1,10 @@
-import type {JsonObject} from '../../../lib/json.js'
-import {supports} from '../../../model/capabilities.js'
-import {listRejectedArguments, unsupportedArguments} from '../../../model/queue_arguments.js'
-import type {ArgumentProblem} from './kind.js'
-import {exchangeArguments, queueArguments} from './known_settings.js'
-import {validate} from './validation.js'
-import {toMap} from './values.js'
+import type {JsonObject} from '../../../lib/json.ts'
+import {supports} from '../../../model/capabilities.ts'
+import {listRejectedArguments, unsupportedArguments} from '../../../model/queue_arguments.ts'
+import type {ArgumentProblem} from './kind.ts'
+import {exchangeArguments, queueArguments} from './known_settings.ts'
+import {validate} from './validation.ts'
+import {toMap} from './values.ts'
 
 const queueSchema = {properties: queueArguments}
 const exchangeSchema = {properties: exchangeArguments}

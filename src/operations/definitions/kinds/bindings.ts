@@ -1,11 +1,11 @@
-import * as bindings from '../../../client/api/bindings/index.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {withNullsAsText} from '../../../client/table_values.js'
-import type {JsonObject} from '../../../lib/json.js'
-import {bindingFields} from '../../../model/routing.js'
-import {createWithoutImport} from '../../state/topic_bindings.js'
-import {itemKeyOf, itemSchema, type Kind, listAcrossVhosts} from './kind.js'
-import {formatFieldValue, toMap} from './values.js'
+import * as bindings from '../../../client/api/bindings/index.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {withNullsAsText} from '../../../client/table_values.ts'
+import type {JsonObject} from '../../../lib/json.ts'
+import {bindingFields} from '../../../model/routing.ts'
+import {createWithoutImport} from '../../state/topic_bindings.ts'
+import {itemKeyOf, itemSchema, type Kind, listAcrossVhosts} from './kind.ts'
+import {formatFieldValue, toMap} from './values.ts'
 
 /** A binding has no name: all of its fields identify it. */
 export const binding: Kind = {

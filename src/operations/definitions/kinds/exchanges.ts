@@ -1,9 +1,9 @@
-import * as exchanges from '../../../client/api/exchanges/index.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import type {JsonObject} from '../../../lib/json.js'
-import {listExchangeProblems} from './arguments.js'
-import {type FindableKind, itemSchema, type Kind, listAcrossVhosts} from './kind.js'
-import {toMap} from './values.js'
+import * as exchanges from '../../../client/api/exchanges/index.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import type {JsonObject} from '../../../lib/json.ts'
+import {listExchangeProblems} from './arguments.ts'
+import {type FindableKind, itemSchema, type Kind, listAcrossVhosts} from './kind.ts'
+import {toMap} from './values.ts'
 
 const exchangeFields = ['name', 'type', 'durable', 'auto_delete', 'internal', 'arguments']
 

@@ -1,9 +1,9 @@
-import * as parameters from '../../../client/api/parameters.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
-import type {Kind} from './kind.js'
-import {itemSchema} from './kind.js'
-import {fromPairs} from './values.js'
+import * as parameters from '../../../client/api/parameters.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {isObject, type Json, type JsonObject} from '../../../lib/json.ts'
+import type {Kind} from './kind.ts'
+import {itemSchema} from './kind.ts'
+import {fromPairs} from './values.ts'
 
 /** Global parameters that identify the cluster or record the definitions that it imported at boot. */
 const builtInNames = new Set(['internal_cluster_id', 'cluster_name', 'cluster_tags', 'imported_definition_hash_value'])

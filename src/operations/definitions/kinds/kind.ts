@@ -1,12 +1,12 @@
-import {findOrList} from '../../../client/api/lookup.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {groupValues} from '../../../lib/collections.js'
-import {isSameJson, type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
-import {mapConcurrently} from '../../../lib/parallel.js'
-import type {FeatureName} from '../../../model/capabilities.js'
-import type {AccessLevel} from '../../preflight.js'
-import type {IdlePeriods} from '../../state/idle_queues.js'
-import {isEmptyValue} from './values.js'
+import {findOrList} from '../../../client/api/lookup.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {groupValues} from '../../../lib/collections.ts'
+import {isSameJson, type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.ts'
+import {mapConcurrently} from '../../../lib/parallel.ts'
+import type {FeatureName} from '../../../model/capabilities.ts'
+import type {AccessLevel} from '../../preflight.ts'
+import type {IdlePeriods} from '../../state/idle_queues.ts'
+import {isEmptyValue} from './values.ts'
 
 /** The top-level lists of a definitions file, in the order in which RabbitMQ exports them. */
 export const categories = [

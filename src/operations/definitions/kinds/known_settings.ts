@@ -3,8 +3,8 @@
  */
 
 import leven from 'leven'
-import type {Json, JsonObject} from '../../../lib/json.js'
-import {toMap} from './values.js'
+import type {Json, JsonObject} from '../../../lib/json.ts'
+import {toMap} from './values.ts'
 
 export const queueTypes = ['classic', 'quorum', 'stream']
 export const exchangeTypes = [

@@ -1,9 +1,9 @@
-import * as permissions from '../../../client/api/permissions/index.js'
-import {findLasting, omitTemporary} from '../../../client/api/permissions/marker.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import type {JsonObject} from '../../../lib/json.js'
-import {itemSchema, type Kind, listAcrossVhosts} from './kind.js'
-import {patternSchema} from './known_settings.js'
+import * as permissions from '../../../client/api/permissions/index.ts'
+import {findLasting, omitTemporary} from '../../../client/api/permissions/marker.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import type {JsonObject} from '../../../lib/json.ts'
+import {itemSchema, type Kind, listAcrossVhosts} from './kind.ts'
+import {patternSchema} from './known_settings.ts'
 
 const pattern = {...patternSchema, description: 'A regular expression; an empty one denies everything'}
 

@@ -1,8 +1,8 @@
-import type {PolicyKind} from '../../../client/api/policies/index.js'
-import type {JsonObject} from '../../../lib/json.js'
-import {type Capability, supports} from '../../../model/capabilities.js'
-import {isNewerSetting} from '../../../model/queue_arguments.js'
-import {describeArgumentAsKey, operatorPolicyKeys, policySettings} from './known_settings.js'
+import type {PolicyKind} from '../../../client/api/policies/index.ts'
+import type {JsonObject} from '../../../lib/json.ts'
+import {type Capability, supports} from '../../../model/capabilities.ts'
+import {isNewerSetting} from '../../../model/queue_arguments.ts'
+import {describeArgumentAsKey, operatorPolicyKeys, policySettings} from './known_settings.ts'
 
 /** The keys that an operator policy accepts only on some versions. */
 const capabilitiesByOperatorKey: Partial<Record<string, Capability>> = {

@@ -1,11 +1,11 @@
 // A validator that compiles its schema takes as long to load and compile as it saves on 20,000 objects.
 import {type OutputUnit, type Schema, type SchemaObject, Validator} from '@cfworker/json-schema'
-import {parseMaxAgeMs} from '../../../client/api/streams/arguments.js'
-import {mapValues} from '../../../lib/collections.js'
-import {Float} from '../../../lib/float.js'
-import {isObject, type Json, someScalar} from '../../../lib/json.js'
-import {isValidBytePattern} from '../../../model/byte_pattern.js'
-import type {DocumentPath} from './values.js'
+import {parseMaxAgeMs} from '../../../client/api/streams/arguments.ts'
+import {mapValues} from '../../../lib/collections.ts'
+import {Float} from '../../../lib/float.ts'
+import {isObject, type Json, someScalar} from '../../../lib/json.ts'
+import {isValidBytePattern} from '../../../model/byte_pattern.ts'
+import type {DocumentPath} from './values.ts'
 
 /** RabbitMQ-specific string formats. Editors do not validate them. */
 const formats: Readonly<Record<string, {isValid: (text: string) => boolean; message: string}>> = {

@@ -1,5 +1,5 @@
-import {compareBytes} from '../../../lib/byte_order.js'
-import {isObject, isSameJson, type Json, type JsonObject, type JsonWith, toCanonicalJson} from '../../../lib/json.js'
+import {compareBytes} from '../../../lib/byte_order.ts'
+import {isObject, isSameJson, type Json, type JsonObject, type JsonWith, toCanonicalJson} from '../../../lib/json.ts'
 
 /** Converts `[["max-length", 3]]`, as rabbitmqctl 3.x exports some maps, to `{"max-length": 3}`, recursively. */
 export function fromPairs(value: Json): Json {

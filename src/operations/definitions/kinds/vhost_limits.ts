@@ -1,9 +1,9 @@
-import * as limits from '../../../client/api/limits.js'
-import type {Json, JsonObject} from '../../../lib/json.js'
-import type {Kind} from './kind.js'
-import {describeUnknownLimit} from './known_settings.js'
-import {parameterSchema} from './parameters.js'
-import {toMap} from './values.js'
+import * as limits from '../../../client/api/limits.ts'
+import type {Json, JsonObject} from '../../../lib/json.ts'
+import type {Kind} from './kind.ts'
+import {describeUnknownLimit} from './known_settings.ts'
+import {parameterSchema} from './parameters.ts'
+import {toMap} from './values.ts'
 
 const hasLimits = (item: limits.VhostLimits) => Object.keys(item.limits).length > 0
 

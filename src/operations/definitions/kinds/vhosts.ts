@@ -1,11 +1,11 @@
-import {listNamedVhosts} from '../../../client/api/lookup.js'
-import * as session from '../../../client/api/session/index.js'
-import * as vhosts from '../../../client/api/vhosts/index.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {isSameJson, type Json, type JsonObject, omitUndefined} from '../../../lib/json.js'
-import {listVhostFeatures} from '../../../model/required_features.js'
-import {itemSchema, type Kind} from './kind.js'
-import {describeMistakenType} from './known_settings.js'
+import {listNamedVhosts} from '../../../client/api/lookup.ts'
+import * as session from '../../../client/api/session/index.ts'
+import * as vhosts from '../../../client/api/vhosts/index.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {isSameJson, type Json, type JsonObject, omitUndefined} from '../../../lib/json.ts'
+import {listVhostFeatures} from '../../../model/required_features.ts'
+import {itemSchema, type Kind} from './kind.ts'
+import {describeMistakenType} from './known_settings.ts'
 
 const vhostFields = ['name', 'description', 'tags', 'default_queue_type', 'metadata', 'protected_from_deletion']
 

@@ -2,13 +2,13 @@
 
 import {realpathSync, statSync} from 'node:fs'
 import {dirname, isAbsolute, relative, resolve, sep} from 'node:path'
-import {isOwnVariable, type OwnCredentials} from '../../../config/own_credentials.js'
-import {ToolError} from '../../../lib/errors.js'
-import {isObject, type JsonObject} from '../../../lib/json.js'
-import {wildcardsToRegExp} from '../../../lib/wildcards.js'
-import type {DocumentPath} from '../kinds/values.js'
-import type {ReferenceGuard} from './interpolation.js'
-import {valueAt} from './secrets.js'
+import {isOwnVariable, type OwnCredentials} from '../../../config/own_credentials.ts'
+import {ToolError} from '../../../lib/errors.ts'
+import {isObject, type JsonObject} from '../../../lib/json.ts'
+import {wildcardsToRegExp} from '../../../lib/wildcards.ts'
+import type {DocumentPath} from '../kinds/values.ts'
+import type {ReferenceGuard} from './interpolation.ts'
+import {valueAt} from './secrets.ts'
 
 export interface AccessOptions {
   /** The variables that `--allow-env` allows, as names that may contain `*`. Default: all except those of rmqctl. */

@@ -1,10 +1,10 @@
-import {isSameJson, type JsonObject} from '../../../lib/json.js'
-import {describeUnfinished} from '../../exports/unfinished_replacements.js'
-import {type Category, categories, isInVhost, itemKeyOf, type Kind, nameOf} from '../kinds/kind.js'
-import {type DocumentPath, toMap} from '../kinds/values.js'
-import {ItemFilter} from '../plan/item_filter.js'
-import {listOverreaches, vhostOf} from './confinement.js'
-import type {DesiredItem, DesiredState} from './desired_state.js'
+import {isSameJson, type JsonObject} from '../../../lib/json.ts'
+import {describeUnfinished} from '../../exports/unfinished_replacements.ts'
+import {type Category, categories, isInVhost, itemKeyOf, type Kind, nameOf} from '../kinds/kind.ts'
+import {type DocumentPath, toMap} from '../kinds/values.ts'
+import {ItemFilter} from '../plan/item_filter.ts'
+import {listOverreaches, vhostOf} from './confinement.ts'
+import type {DesiredItem, DesiredState} from './desired_state.ts'
 import {
   applyOverride,
   type Entry,
@@ -13,14 +13,14 @@ import {
   isReserved,
   listEntries,
   listItemNotes,
-} from './entries.js'
-import {clusterWideCategories, type DocumentSettings, getOwnSettings, SettingsReader} from './file_settings.js'
-import {findIgnoredFields} from './ignored_fields.js'
-import type {LoadLog} from './log.js'
-import {describeField, describeItem} from './naming.js'
-import type {LoadOptions} from './options.js'
-import {listChangedFields} from './overrides.js'
-import type {ResolvedDocument} from './resolver.js'
+} from './entries.ts'
+import {clusterWideCategories, type DocumentSettings, getOwnSettings, SettingsReader} from './file_settings.ts'
+import {findIgnoredFields} from './ignored_fields.ts'
+import type {LoadLog} from './log.ts'
+import {describeField, describeItem} from './naming.ts'
+import type {LoadOptions} from './options.ts'
+import {listChangedFields} from './overrides.ts'
+import type {ResolvedDocument} from './resolver.ts'
 
 /** Merges definitions documents into one desired state. An `--override` file takes precedence over the files before it. */
 export class DesiredStateBuilder {

@@ -1,8 +1,8 @@
-import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
-import {describeForeignUri, describeStaleUri} from '../../state/link_uris.js'
-import {isInVhost, type Kind} from '../kinds/kind.js'
-import type {DesiredItem, DesiredState} from './desired_state.js'
-import {describeItem, quote} from './naming.js'
+import {type JsonObject, toCanonicalJson} from '../../../lib/json.ts'
+import {describeForeignUri, describeStaleUri} from '../../state/link_uris.ts'
+import {isInVhost, type Kind} from '../kinds/kind.ts'
+import type {DesiredItem, DesiredState} from './desired_state.ts'
+import {describeItem, quote} from './naming.ts'
 
 /** Returns the virtual host that an object is or belongs to, or `undefined` for users and global parameters. */
 export const vhostOf = (kind: Kind, item: JsonObject) =>

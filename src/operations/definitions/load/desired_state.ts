@@ -1,7 +1,7 @@
-import type {Json, JsonObject} from '../../../lib/json.js'
-import type {Category, DefinitionItem} from '../kinds/kind.js'
-import type {DocumentPath} from '../kinds/values.js'
-import type {Override} from './overrides.js'
+import type {Json, JsonObject} from '../../../lib/json.ts'
+import type {Category, DefinitionItem} from '../kinds/kind.ts'
+import type {DocumentPath} from '../kinds/values.ts'
+import type {Override} from './overrides.ts'
 
 /** An object that is listed in a definitions file. */
 export interface DesiredItem extends DefinitionItem {

@@ -1,13 +1,13 @@
 import {readdir, realpath, stat} from 'node:fs/promises'
 import {basename, dirname, join} from 'node:path'
-import {ToolError} from '../../../lib/errors.js'
-import {isObject, type JsonObject} from '../../../lib/json.js'
-import {type InvalidJson, parseUserJson} from '../../../lib/user_json.js'
-import {wildcardsToRegExp} from '../../../lib/wildcards.js'
-import {assertSize, inputLimits, readStdinText, readTextFile} from '../../../output/input.js'
-import type {Io} from '../../../output/io.js'
-import type {DocumentPath} from '../kinds/values.js'
-import type {Access} from './access.js'
+import {ToolError} from '../../../lib/errors.ts'
+import {isObject, type JsonObject} from '../../../lib/json.ts'
+import {type InvalidJson, parseUserJson} from '../../../lib/user_json.ts'
+import {wildcardsToRegExp} from '../../../lib/wildcards.ts'
+import {assertSize, inputLimits, readStdinText, readTextFile} from '../../../output/input.ts'
+import type {Io} from '../../../output/io.ts'
+import type {DocumentPath} from '../kinds/values.ts'
+import type {Access} from './access.ts'
 
 /** One document of a file. A YAML file may contain several. */
 export interface DefinitionsDocument {
@@ -122,7 +122,7 @@ function createJsonLineFinder(text: string): DefinitionsDocument['lineOf'] {
 
 async function readYaml(file: string, text: string): Promise<DefinitionsDocument[]> {
   assertSize(Buffer.byteLength(text), inputLimits.yaml, `the YAML of ${file}`)
-  const {parseYaml} = await import('./yaml.js')
+  const {parseYaml} = await import('./yaml.ts')
   const documents = parseYaml(text, (message, position) => fileError(file, message, position))
   return documents.map(({value, lineOf}) => ({file, value: requireObject(file, value), lineOf}))
 }

@@ -1,9 +1,9 @@
-import {isObject, type Json} from '../../../lib/json.js'
-import {kindOf, vhostLimits} from '../kinds/index.js'
-import {categories, type Kind} from '../kinds/kind.js'
-import type {DocumentPath} from '../kinds/values.js'
-import type {ItemFilter} from '../plan/item_filter.js'
-import {valueAt} from './secrets.js'
+import {isObject, type Json} from '../../../lib/json.ts'
+import {kindOf, vhostLimits} from '../kinds/index.ts'
+import {categories, type Kind} from '../kinds/kind.ts'
+import type {DocumentPath} from '../kinds/values.ts'
+import type {ItemFilter} from '../plan/item_filter.ts'
+import {valueAt} from './secrets.ts'
 
 /** Whether a document path leads to a field by which `--only` selects an object, such as `queues[0].name`. */
 export const isNameField = (path: DocumentPath): boolean =>

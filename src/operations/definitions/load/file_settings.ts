@@ -1,12 +1,12 @@
-import type {Json, JsonObject} from '../../../lib/json.js'
-import {createMatcher, findCatchAllProblem, MatchBudget} from '../../../lib/patterns.js'
-import {type Category, categories} from '../kinds/kind.js'
-import type {NamePredicate} from './desired_state.js'
-import type {DefinitionsDocument} from './documents.js'
-import type {LoadLog} from './log.js'
-import {quote} from './naming.js'
-import type {LoadOptions} from './options.js'
-import type {ResolvedDocument} from './resolver.js'
+import type {Json, JsonObject} from '../../../lib/json.ts'
+import {createMatcher, findCatchAllProblem, MatchBudget} from '../../../lib/patterns.ts'
+import {type Category, categories} from '../kinds/kind.ts'
+import type {NamePredicate} from './desired_state.ts'
+import type {DefinitionsDocument} from './documents.ts'
+import type {LoadLog} from './log.ts'
+import {quote} from './naming.ts'
+import type {LoadOptions} from './options.ts'
+import type {ResolvedDocument} from './resolver.ts'
 
 /** The `rmqctl` section of a definitions document. */
 interface FileSettings {

@@ -1,11 +1,11 @@
-import {getItems} from '../../../client/api/definitions/items.js'
-import {groupValues} from '../../../lib/collections.js'
-import {isObject, isSameJson, type Json, type JsonObject} from '../../../lib/json.js'
-import {kindOf} from '../kinds/index.js'
-import {type Category, categories, itemKeyOf, type Kind, toDefinition} from '../kinds/kind.js'
-import {type DocumentPath, isEmptyValue, toMap} from '../kinds/values.js'
-import type {ResolvedDocument} from './resolver.js'
-import {provenanceFields} from './schema.js'
+import {getItems} from '../../../client/api/definitions/items.ts'
+import {groupValues} from '../../../lib/collections.ts'
+import {isObject, isSameJson, type Json, type JsonObject} from '../../../lib/json.ts'
+import {kindOf} from '../kinds/index.ts'
+import {type Category, categories, itemKeyOf, type Kind, toDefinition} from '../kinds/kind.ts'
+import {type DocumentPath, isEmptyValue, toMap} from '../kinds/values.ts'
+import type {ResolvedDocument} from './resolver.ts'
+import {provenanceFields} from './schema.ts'
 
 /** Finds the fields of a valid document that `apply` ignores, each only for the first object of a list. */
 export function findIgnoredFields({definitions: document, isExport, unknownFields}: ResolvedDocument): DocumentPath[] {

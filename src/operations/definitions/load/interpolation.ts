@@ -1,9 +1,9 @@
 import {existsSync, statSync} from 'node:fs'
 import {dirname, resolve} from 'node:path'
-import {ToolError} from '../../../lib/errors.js'
-import {type Json, parseNumber} from '../../../lib/json.js'
-import {readTextFileSync} from '../../../output/input.js'
-import {type DocumentPath, mapScalars} from '../kinds/values.js'
+import {ToolError} from '../../../lib/errors.ts'
+import {type Json, parseNumber} from '../../../lib/json.ts'
+import {readTextFileSync} from '../../../output/input.ts'
+import {type DocumentPath, mapScalars} from '../kinds/values.ts'
 
 interface UnresolvedReference {
   path: DocumentPath

@@ -1,8 +1,8 @@
-import {ProblemList} from '../../../lib/errors.js'
-import type {DocumentPath} from '../kinds/values.js'
-import type {DesiredItem} from './desired_state.js'
-import type {DefinitionsDocument} from './documents.js'
-import {formatLocation} from './naming.js'
+import {ProblemList} from '../../../lib/errors.ts'
+import type {DocumentPath} from '../kinds/values.ts'
+import type {DesiredItem} from './desired_state.ts'
+import type {DefinitionsDocument} from './documents.ts'
+import {formatLocation} from './naming.ts'
 
 const maxShownProblems = 20
 

@@ -1,10 +1,10 @@
-import {isObject, type JsonObject} from '../../../lib/json.js'
-import {kindOf} from '../kinds/index.js'
-import {type Category, type DefinitionItem, isInVhost} from '../kinds/kind.js'
-import type {DocumentPath} from '../kinds/values.js'
-import type {DefinitionsDocument} from './documents.js'
-import {valueAt} from './secrets.js'
-import {findIntendedField} from './unknown_fields.js'
+import {isObject, type JsonObject} from '../../../lib/json.ts'
+import {kindOf} from '../kinds/index.ts'
+import {type Category, type DefinitionItem, isInVhost} from '../kinds/kind.ts'
+import type {DocumentPath} from '../kinds/values.ts'
+import type {DefinitionsDocument} from './documents.ts'
+import {valueAt} from './secrets.ts'
+import {findIntendedField} from './unknown_fields.ts'
 
 /** Formats the location of a value, such as `orders.yaml:12`, or only the file name if the line is unknown. */
 export async function formatLocation({file, lineOf}: DefinitionsDocument, path: DocumentPath): Promise<string> {

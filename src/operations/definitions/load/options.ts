@@ -1,6 +1,6 @@
-import type {Context} from '../../../output/context.js'
-import type {ItemFilter} from '../plan/item_filter.js'
-import type {AccessOptions} from './access.js'
+import type {Context} from '../../../output/context.ts'
+import type {ItemFilter} from '../plan/item_filter.ts'
+import type {AccessOptions} from './access.ts'
 
 export interface LoadOptions {
   /** Provides standard input, the variables for `${env:NAME}`, and the redactors with which secrets are registered. */

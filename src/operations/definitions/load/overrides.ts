@@ -1,8 +1,8 @@
-import {groupBy} from '../../../lib/collections.js'
-import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
-import type {DefinitionItem} from '../kinds/kind.js'
-import {listDifferences} from '../kinds/values.js'
-import {describeItem} from './naming.js'
+import {groupBy} from '../../../lib/collections.ts'
+import {isObject, type Json, type JsonObject} from '../../../lib/json.ts'
+import type {DefinitionItem} from '../kinds/kind.ts'
+import {listDifferences} from '../kinds/values.ts'
+import {describeItem} from './naming.ts'
 
 /** The changes that an `--override` file makes to one object, such as a queue, of an earlier definitions file. */
 export interface Override {

@@ -1,13 +1,13 @@
-import {ProblemList} from '../../../lib/errors.js'
-import type {JsonObject} from '../../../lib/json.js'
-import {renameOnlyVhost} from '../../state/vhost_export.js'
-import {Access, type AccessOptions} from './access.js'
-import {DesiredStateBuilder} from './builder.js'
-import type {DesiredState} from './desired_state.js'
-import {type DefinitionsDocument, readDocuments} from './documents.js'
-import {LoadLog} from './log.js'
-import type {LoadOptions} from './options.js'
-import {DocumentResolver} from './resolver.js'
+import {ProblemList} from '../../../lib/errors.ts'
+import type {JsonObject} from '../../../lib/json.ts'
+import {renameOnlyVhost} from '../../state/vhost_export.ts'
+import {Access, type AccessOptions} from './access.ts'
+import {DesiredStateBuilder} from './builder.ts'
+import type {DesiredState} from './desired_state.ts'
+import {type DefinitionsDocument, readDocuments} from './documents.ts'
+import {LoadLog} from './log.ts'
+import type {LoadOptions} from './options.ts'
+import {DocumentResolver} from './resolver.ts'
 
 /**
  * Loads definitions files and merges them into one desired state. If the only file is an export of one virtual host, its

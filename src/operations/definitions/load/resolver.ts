@@ -1,31 +1,31 @@
-import {mapItems} from '../../../client/api/definitions/items.js'
-import {mapValues} from '../../../lib/collections.js'
-import {type JsonObject, someScalar} from '../../../lib/json.js'
-import {supports} from '../../../model/capabilities.js'
-import {exchangeFlags} from '../../../model/topology.js'
-import {unblockUsers} from '../../exports/journals.js'
-import {restoreDiverted} from '../../exports/own_objects.js'
-import {globalParameter, parameter, user} from '../kinds/index.js'
-import type {Kind} from '../kinds/kind.js'
-import type {SchemaViolation} from '../kinds/validation.js'
-import {type DocumentPath, toMap} from '../kinds/values.js'
-import {ItemFilter} from '../plan/item_filter.js'
-import type {Access} from './access.js'
-import type {DefinitionsDocument} from './documents.js'
-import {findExcludedKind, isNameField} from './exclusions.js'
-import {type InterpolationResult, interpolate, type ResolvedReference} from './interpolation.js'
-import type {LoadLog} from './log.js'
-import {describeField} from './naming.js'
-import type {LoadOptions} from './options.js'
-import {expectsString, findSchemaViolations} from './schema.js'
+import {mapItems} from '../../../client/api/definitions/items.ts'
+import {mapValues} from '../../../lib/collections.ts'
+import {type JsonObject, someScalar} from '../../../lib/json.ts'
+import {supports} from '../../../model/capabilities.ts'
+import {exchangeFlags} from '../../../model/topology.ts'
+import {unblockUsers} from '../../exports/journals.ts'
+import {restoreDiverted} from '../../exports/own_objects.ts'
+import {globalParameter, parameter, user} from '../kinds/index.ts'
+import type {Kind} from '../kinds/kind.ts'
+import type {SchemaViolation} from '../kinds/validation.ts'
+import {type DocumentPath, toMap} from '../kinds/values.ts'
+import {ItemFilter} from '../plan/item_filter.ts'
+import type {Access} from './access.ts'
+import type {DefinitionsDocument} from './documents.ts'
+import {findExcludedKind, isNameField} from './exclusions.ts'
+import {type InterpolationResult, interpolate, type ResolvedReference} from './interpolation.ts'
+import type {LoadLog} from './log.ts'
+import {describeField} from './naming.ts'
+import type {LoadOptions} from './options.ts'
+import {expectsString, findSchemaViolations} from './schema.ts'
 import {
   describeMisplacedReference,
   findSecrets,
   registerSecrets,
   restoreReferences,
   selectSecretReferences,
-} from './secrets.js'
-import {findIntendedPlace, omitUnknownFields} from './unknown_fields.js'
+} from './secrets.ts'
+import {findIntendedPlace, omitUnknownFields} from './unknown_fields.ts'
 
 /** A valid document with resolved references. The inherited `value` still has the unresolved ones. */
 export interface ResolvedDocument extends DefinitionsDocument {

@@ -1,9 +1,9 @@
-import type {JsonObject} from '../../../lib/json.js'
-import {kinds} from '../kinds/index.js'
-import {categories, type Kind} from '../kinds/kind.js'
-import {exchangeArguments, limits, policyFields, policySettings, queueArguments} from '../kinds/known_settings.js'
-import {type SchemaViolation, validate} from '../kinds/validation.js'
-import type {DocumentPath} from '../kinds/values.js'
+import type {JsonObject} from '../../../lib/json.ts'
+import {kinds} from '../kinds/index.ts'
+import {categories, type Kind} from '../kinds/kind.ts'
+import {exchangeArguments, limits, policyFields, policySettings, queueArguments} from '../kinds/known_settings.ts'
+import {type SchemaViolation, validate} from '../kinds/validation.ts'
+import type {DocumentPath} from '../kinds/values.ts'
 
 /** The schema of a map. Some exports of RabbitMQ 3.x represent a map as a list of pairs. */
 const map = {type: ['object', 'array']}

@@ -1,13 +1,13 @@
-import {isObject, type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
-import {redactSecrets, userinfoSecretName} from '../../../lib/redact.js'
-import {userTags} from '../../../model/user_tags.js'
-import type {Io} from '../../../output/io.js'
-import {minSecretLength, type Redactor} from '../../../output/redactor.js'
-import {kindOf} from '../kinds/index.js'
-import {type Category, categories} from '../kinds/kind.js'
-import {exchangeTypes, queueTypes} from '../kinds/known_settings.js'
-import {type DocumentPath, mapScalars} from '../kinds/values.js'
-import type {ResolvedReference} from './interpolation.js'
+import {isObject, type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.ts'
+import {redactSecrets, userinfoSecretName} from '../../../lib/redact.ts'
+import {userTags} from '../../../model/user_tags.ts'
+import type {Io} from '../../../output/io.ts'
+import {minSecretLength, type Redactor} from '../../../output/redactor.ts'
+import {kindOf} from '../kinds/index.ts'
+import {type Category, categories} from '../kinds/kind.ts'
+import {exchangeTypes, queueTypes} from '../kinds/known_settings.ts'
+import {type DocumentPath, mapScalars} from '../kinds/values.ts'
+import type {ResolvedReference} from './interpolation.ts'
 
 /**
  * Returns a predicate that tells whether a field of `item` came from one of its `references`. It takes the field's

@@ -1,11 +1,11 @@
-import type {Grant} from '../../../client/api/permissions/index.js'
-import type {NamedPolicy} from '../../../model/policy.js'
-import type {Queue} from '../../../model/queue.js'
-import {hasUndefinedQueueType} from '../../../model/undefined_queue_type.js'
-import type {Context} from '../../../output/context.js'
-import {createEmptySnapshot, type ExchangeSnapshot, type Snapshot} from '../../snapshot/snapshot.js'
-import type {AccessOptions} from './access.js'
-import {loadDesiredState} from './reader.js'
+import type {Grant} from '../../../client/api/permissions/index.ts'
+import type {NamedPolicy} from '../../../model/policy.ts'
+import type {Queue} from '../../../model/queue.ts'
+import {hasUndefinedQueueType} from '../../../model/undefined_queue_type.ts'
+import type {Context} from '../../../output/context.ts'
+import {createEmptySnapshot, type ExchangeSnapshot, type Snapshot} from '../../snapshot/snapshot.ts'
+import type {AccessOptions} from './access.ts'
+import {loadDesiredState} from './reader.ts'
 
 /**
  * Converts definitions files to a `Snapshot`, so that the upgrade rules can inspect them like a live cluster. It has no

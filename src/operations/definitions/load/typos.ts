@@ -1,6 +1,6 @@
-import type {Json, JsonObject} from '../../../lib/json.js'
-import {findMistakenTags} from '../../../model/user_tags.js'
-import type {Kind} from '../kinds/kind.js'
+import type {Json, JsonObject} from '../../../lib/json.ts'
+import {findMistakenTags} from '../../../model/user_tags.ts'
+import type {Kind} from '../kinds/kind.ts'
 import {
   describeArgumentAsKey,
   exchangeTypes,
@@ -9,8 +9,8 @@ import {
   queueArguments,
   queueTypes,
   settingsByComponent,
-} from '../kinds/known_settings.js'
-import {toMap} from '../kinds/values.js'
+} from '../kinds/known_settings.ts'
+import {toMap} from '../kinds/values.ts'
 
 const [argumentNames, policyKeys] = [Object.keys(queueArguments), Object.keys(policySettings)]
 

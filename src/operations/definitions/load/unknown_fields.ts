@@ -1,11 +1,11 @@
 /** Tells apart the fields that the schema lacks: comments, likely mistakes, and others that are merely ignored. */
 
-import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
-import {findClosestMatch} from '../../../lib/suggestion.js'
-import {categories} from '../kinds/kind.js'
-import {components, findIntendedName, policySettings, queueArguments} from '../kinds/known_settings.js'
-import {type DocumentPath, isEmptyValue} from '../kinds/values.js'
-import {listFieldsAt, provenanceFields} from './schema.js'
+import {isObject, type Json, type JsonObject} from '../../../lib/json.ts'
+import {findClosestMatch} from '../../../lib/suggestion.ts'
+import {categories} from '../kinds/kind.ts'
+import {components, findIntendedName, policySettings, queueArguments} from '../kinds/known_settings.ts'
+import {type DocumentPath, isEmptyValue} from '../kinds/values.ts'
+import {listFieldsAt, provenanceFields} from './schema.ts'
 
 /** The names of fields that hold a comment, unless the object has a real field of that name. */
 export const commentPattern = /^(?:description$|comments?$|[_$#]|\/\/)/

@@ -1,8 +1,8 @@
 import {getHeapStatistics} from 'node:v8'
 // js-yaml is several times as fast, but rejects a closing bracket at the indentation of its key, and accepts some invalid lines.
 import * as yaml from 'yaml'
-import {type Json, parseNumber} from '../../../lib/json.js'
-import {type DocumentPath, mapScalars} from '../kinds/values.js'
+import {type Json, parseNumber} from '../../../lib/json.ts'
+import {type DocumentPath, mapScalars} from '../kinds/values.ts'
 
 export interface YamlDocument {
   value: Json

@@ -1,18 +1,18 @@
 /** Finds the objects that a broker would reject because of its plugins, its settings or other objects. */
 
-import * as exchanges from '../../../client/api/exchanges/index.js'
-import {deniesTransientQueues, listDenied, transientQueueDenial} from '../../../client/api/features.js'
-import {clusterSupports} from '../../../client/api/versions.js'
-import * as vhosts from '../../../client/api/vhosts/index.js'
-import {cachePerClient} from '../../../client/http/cache.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import type {JsonObject} from '../../../lib/json.js'
-import {hasTooManyWildcards} from '../../diagnostics/upgrade/bindings.js'
-import {toEnd} from '../../state/shovels.js'
-import {binding, exchange, parameter, queue, vhost} from '../kinds/index.js'
-import {itemKeyOf, type Kind} from '../kinds/kind.js'
-import {toMap} from '../kinds/values.js'
-import type {Change} from './plan.js'
+import * as exchanges from '../../../client/api/exchanges/index.ts'
+import {deniesTransientQueues, listDenied, transientQueueDenial} from '../../../client/api/features.ts'
+import {clusterSupports} from '../../../client/api/versions.ts'
+import * as vhosts from '../../../client/api/vhosts/index.ts'
+import {cachePerClient} from '../../../client/http/cache.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import type {JsonObject} from '../../../lib/json.ts'
+import {hasTooManyWildcards} from '../../diagnostics/upgrade/bindings.ts'
+import {toEnd} from '../../state/shovels.ts'
+import {binding, exchange, parameter, queue, vhost} from '../kinds/index.ts'
+import {itemKeyOf, type Kind} from '../kinds/kind.ts'
+import {toMap} from '../kinds/values.ts'
+import type {Change} from './plan.ts'
 
 /** Returns an object as the plan writes it, or `undefined` if the plan does not. */
 type PlannedLookup = (kind: Kind, identity: JsonObject) => JsonObject | undefined

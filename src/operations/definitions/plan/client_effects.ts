@@ -1,19 +1,19 @@
-import * as permissions from '../../../client/api/permissions/index.js'
-import * as session from '../../../client/api/session/index.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {clock} from '../../../lib/clock.js'
-import {groupBy} from '../../../lib/collections.js'
-import {ignoreStatus} from '../../../lib/errors.js'
-import {mapConcurrently} from '../../../lib/parallel.js'
-import {withDefaultType} from '../../../model/behaviour/clients.js'
-import {predictBehaviour} from '../../../model/behaviour/compare.js'
-import type {VhostState} from '../../../model/vhost_state.js'
-import {listBlockedUsers} from '../../replace/block_clients.js'
-import {describePublishers} from '../../replace/exchange.js'
-import {type Journal, listJournals} from '../../replace/journal.js'
-import {listShovels, mustStop} from '../../replace/shovels.js'
-import {type ClientFacts, fetchClientFacts} from '../../state/activity.js'
-import {listPublishers} from '../../state/clients.js'
+import * as permissions from '../../../client/api/permissions/index.ts'
+import * as session from '../../../client/api/session/index.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {clock} from '../../../lib/clock.ts'
+import {groupBy} from '../../../lib/collections.ts'
+import {ignoreStatus} from '../../../lib/errors.ts'
+import {mapConcurrently} from '../../../lib/parallel.ts'
+import {withDefaultType} from '../../../model/behaviour/clients.ts'
+import {predictBehaviour} from '../../../model/behaviour/compare.ts'
+import type {VhostState} from '../../../model/vhost_state.ts'
+import {listBlockedUsers} from '../../replace/block_clients.ts'
+import {describePublishers} from '../../replace/exchange.ts'
+import {type Journal, listJournals} from '../../replace/journal.ts'
+import {listShovels, mustStop} from '../../replace/shovels.ts'
+import {type ClientFacts, fetchClientFacts} from '../../state/activity.ts'
+import {listPublishers} from '../../state/clients.ts'
 import {
   describeUnblockableStomp,
   describeUnknownPublishers,
@@ -21,13 +21,13 @@ import {
   hasPublishesAfter,
   type Publishers,
   remainingPublishers,
-} from '../../state/publishers.js'
-import {findHolders, isTemporarySubscription} from '../../state/subscriptions.js'
-import {exchange} from '../kinds/index.js'
-import {quote} from '../load/naming.js'
-import {toResourceRef} from './live_state.js'
-import {type Change, changesDefaultType, type Effects, replacesQueue} from './plan.js'
-import {listDirectRoutes, toRiskObject} from './replacement_risks.js'
+} from '../../state/publishers.ts'
+import {findHolders, isTemporarySubscription} from '../../state/subscriptions.ts'
+import {exchange} from '../kinds/index.ts'
+import {quote} from '../load/naming.ts'
+import {toResourceRef} from './live_state.ts'
+import {type Change, changesDefaultType, type Effects, replacesQueue} from './plan.ts'
+import {listDirectRoutes, toRiskObject} from './replacement_risks.ts'
 
 interface QueueUsers {
   /** The users whose clients may use the replaced queue, also by dead-lettering through the default exchange. */

@@ -1,16 +1,16 @@
 /** Dependencies between objects: a queue depends on its virtual host, a binding on its source and destination. */
 
-import {groupBy} from '../../../lib/collections.js'
-import {ProblemList, type ToolError} from '../../../lib/errors.js'
-import type {Json, JsonObject} from '../../../lib/json.js'
-import {pluralize} from '../../../lib/text.js'
-import {supports, type Versions} from '../../../model/capabilities.js'
-import {binding, exchange, permission, queue, topicPermission, user, vhost} from '../kinds/index.js'
-import {type DefinitionItem, isInVhost, itemKeyOf, type Kind} from '../kinds/kind.js'
-import {listDifferences, toMap} from '../kinds/values.js'
-import type {DesiredItem, DesiredState} from '../load/desired_state.js'
-import {describeItem} from '../load/naming.js'
-import type {LiveState} from './live_state.js'
+import {groupBy} from '../../../lib/collections.ts'
+import {ProblemList, type ToolError} from '../../../lib/errors.ts'
+import type {Json, JsonObject} from '../../../lib/json.ts'
+import {pluralize} from '../../../lib/text.ts'
+import {supports, type Versions} from '../../../model/capabilities.ts'
+import {binding, exchange, permission, queue, topicPermission, user, vhost} from '../kinds/index.ts'
+import {type DefinitionItem, isInVhost, itemKeyOf, type Kind} from '../kinds/kind.ts'
+import {listDifferences, toMap} from '../kinds/values.ts'
+import type {DesiredItem, DesiredState} from '../load/desired_state.ts'
+import {describeItem} from '../load/naming.ts'
+import type {LiveState} from './live_state.ts'
 
 function willExist({kind, item}: DefinitionItem, desired: DesiredState, live?: LiveState): boolean {
   // Every virtual host has the built-in exchanges. A queue with such a name, however, lives only as long as its client.

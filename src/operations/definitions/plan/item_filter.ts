@@ -1,21 +1,20 @@
-import {ToolError} from '../../../lib/errors.js'
-import type {JsonObject} from '../../../lib/json.js'
-import {kinds} from '../kinds/index.js'
-import {type Kind, nameOf} from '../kinds/kind.js'
+import {ToolError} from '../../../lib/errors.ts'
+import type {JsonObject} from '../../../lib/json.ts'
+import {kinds} from '../kinds/index.ts'
+import {type Kind, nameOf} from '../kinds/kind.ts'
 
 /** Selects objects by the values of `--only`. Without selectors, it matches everything. */
 export class ItemFilter {
   readonly #selectors: readonly {selectedKinds: readonly Kind[]; pattern: RegExp}[]
+  readonly isInScope: (kind: Kind, item: JsonObject) => boolean
 
   /**
    * @param selectors the values of `--only`, such as `policies`, `queues,exchanges` or `queues/^billing\.`
    * @param isInScope excludes objects whatever the selectors are
    * @throws ToolError (64) for an unknown object type or an invalid regular expression
    */
-  constructor(
-    selectors: readonly string[] = [],
-    readonly isInScope = (_kind: Kind, _item: JsonObject) => true,
-  ) {
+  constructor(selectors: readonly string[] = [], isInScope = (_kind: Kind, _item: JsonObject) => true) {
+    this.isInScope = isInScope
     this.#selectors = selectors.map((selector) => {
       const [, names = '', pattern = ''] = /^([^/]*)\/?(.*)$/s.exec(selector) ?? []
       try {

@@ -1,10 +1,10 @@
-import * as versions from '../../../client/api/versions.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {groupBy} from '../../../lib/collections.js'
-import {supports} from '../../../model/capabilities.js'
-import {fitsParameter} from '../../replace/journal_encoding.js'
-import {toReplacementItem} from '../apply/replacements.js'
-import {type Change, vhostNameOf} from './plan.js'
+import * as versions from '../../../client/api/versions.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {groupBy} from '../../../lib/collections.ts'
+import {supports} from '../../../model/capabilities.ts'
+import {fitsParameter} from '../../replace/journal_encoding.ts'
+import {toReplacementItem} from '../apply/replacements.ts'
+import {type Change, vhostNameOf} from './plan.ts'
 
 /** Blocks the replacements in each virtual host whose journal the broker would reject, perhaps halfway through. */
 export async function withJournalBlockers(client: HttpClient, changes: readonly Change[]): Promise<readonly Change[]> {

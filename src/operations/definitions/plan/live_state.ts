@@ -1,30 +1,34 @@
-import * as session from '../../../client/api/session/index.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {groupBy} from '../../../lib/collections.js'
-import type {JsonObject} from '../../../lib/json.js'
-import {type ExchangeTopology, findLastingExchanges} from '../../../model/lasting_exchanges.js'
-import type {VhostState} from '../../../model/vhost_state.js'
-import {isInternalItem} from '../../exports/own_objects.js'
-import type {ResourceRef} from '../../state/counts.js'
-import {temporaryObjectName} from '../../temporary.js'
-import {knownVhostExchange} from '../kinds/exchanges.js'
-import {binding, exchange, kinds, parameter, policy, queue, vhost} from '../kinds/index.js'
-import {type DefinitionItem, fetchItems, isInVhost, itemKeyOf, type Kind} from '../kinds/kind.js'
-import {findExportedParameters} from '../kinds/parameters.js'
-import {toLiveItem} from '../kinds/queues.js'
-import {fetchVhostItems} from '../kinds/vhosts.js'
+import * as session from '../../../client/api/session/index.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {groupBy} from '../../../lib/collections.ts'
+import type {JsonObject} from '../../../lib/json.ts'
+import {type ExchangeTopology, findLastingExchanges} from '../../../model/lasting_exchanges.ts'
+import type {VhostState} from '../../../model/vhost_state.ts'
+import {isInternalItem} from '../../exports/own_objects.ts'
+import type {ResourceRef} from '../../state/counts.ts'
+import {temporaryObjectName} from '../../temporary.ts'
+import {knownVhostExchange} from '../kinds/exchanges.ts'
+import {binding, exchange, kinds, parameter, policy, queue, vhost} from '../kinds/index.ts'
+import {type DefinitionItem, fetchItems, isInVhost, itemKeyOf, type Kind} from '../kinds/kind.ts'
+import {findExportedParameters} from '../kinds/parameters.ts'
+import {toLiveItem} from '../kinds/queues.ts'
+import {fetchVhostItems} from '../kinds/vhosts.ts'
 
 /** The objects that were fetched from a broker. It may cover only some types and virtual hosts. */
 export class LiveState {
   readonly #objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>
+  /** The fetched temporary and migration queues of rmqctl, which `find` and `list` omit. */
+  readonly internalQueues: readonly ResourceRef[]
+  /** Likewise, the bindings of its queues and exchanges. */
+  readonly internalBindings: JsonObject[]
 
   constructor(
     objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>,
-    /** The fetched temporary and migration queues of rmqctl, which `find` and `list` omit. */
-    readonly internalQueues: readonly ResourceRef[] = [],
-    /** Likewise, the bindings of its queues and exchanges. */
-    readonly internalBindings: JsonObject[] = [],
+    internalQueues: readonly ResourceRef[] = [],
+    internalBindings: JsonObject[] = [],
   ) {
+    this.internalQueues = internalQueues
+    this.internalBindings = internalBindings
     this.#objects = objects
   }
 

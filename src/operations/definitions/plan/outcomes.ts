@@ -1,8 +1,8 @@
-import {MissingPermission} from '../../../client/http/missing_permission.js'
-import {HttpError, ToolError} from '../../../lib/errors.js'
-import type {JsonObject} from '../../../lib/json.js'
-import type {PendingCount, ResourceRef} from '../../state/counts.js'
-import type {Change} from './plan.js'
+import {MissingPermission} from '../../../client/http/missing_permission.ts'
+import {HttpError, ToolError} from '../../../lib/errors.ts'
+import type {JsonObject} from '../../../lib/json.ts'
+import type {PendingCount, ResourceRef} from '../../state/counts.ts'
+import type {Change} from './plan.ts'
 
 export type Outcome = Readonly<{result: 'done' | 'failed' | 'skipped'; error?: string}>
 

@@ -1,15 +1,15 @@
-import {describeUnwritable} from '../../../client/table_values.js'
-import {isObject, type JsonObject} from '../../../lib/json.js'
-import type {BehaviourChange} from '../../../model/behaviour/change.js'
-import type {EffectiveSettings} from '../../../model/behaviour/settings.js'
-import {describeMissing} from '../../../model/capabilities.js'
-import type {Count} from '../../../model/queue_counts.js'
-import {listItemFeatures} from '../../../model/required_features.js'
-import type {Risk} from '../../../model/risks/risk.js'
-import type {ItemRef} from '../../replace/item.js'
-import type {UnfinishedRun} from '../../replace/recovery.js'
-import type {ResourceRef} from '../../state/counts.js'
-import {binding, operatorPolicy, permission, policy, queue, sortByKindAndName, user, vhost} from '../kinds/index.js'
+import {describeUnwritable} from '../../../client/table_values.ts'
+import {isObject, type JsonObject} from '../../../lib/json.ts'
+import type {BehaviourChange} from '../../../model/behaviour/change.ts'
+import type {EffectiveSettings} from '../../../model/behaviour/settings.ts'
+import {describeMissing} from '../../../model/capabilities.ts'
+import type {Count} from '../../../model/queue_counts.ts'
+import {listItemFeatures} from '../../../model/required_features.ts'
+import type {Risk} from '../../../model/risks/risk.ts'
+import type {ItemRef} from '../../replace/item.ts'
+import type {UnfinishedRun} from '../../replace/recovery.ts'
+import type {ResourceRef} from '../../state/counts.ts'
+import {binding, operatorPolicy, permission, policy, queue, sortByKindAndName, user, vhost} from '../kinds/index.ts'
 import {
   type DefinitionItem,
   isDefaultValue,
@@ -18,20 +18,20 @@ import {
   type Kind,
   nameOf,
   toDefinition,
-} from '../kinds/kind.js'
-import {isInternalShovel} from '../kinds/parameters.js'
-import {type Difference, listDifferences} from '../kinds/values.js'
-import type {DesiredItem, DesiredState} from '../load/desired_state.js'
-import type {Override} from '../load/overrides.js'
-import {findSecrets} from '../load/secrets.js'
+} from '../kinds/kind.ts'
+import {isInternalShovel} from '../kinds/parameters.ts'
+import {type Difference, listDifferences} from '../kinds/values.ts'
+import type {DesiredItem, DesiredState} from '../load/desired_state.ts'
+import type {Override} from '../load/overrides.ts'
+import {findSecrets} from '../load/secrets.ts'
 import {
   createMissingDependencyError,
   describeIgnoredBindings,
   findMissingDependency,
   listDependencies,
   listNeeded,
-} from './dependencies.js'
-import type {LiveState} from './live_state.js'
+} from './dependencies.ts'
+import type {LiveState} from './live_state.ts'
 
 export type ChangeAction = 'create' | 'update' | 'replace' | 'delete'
 

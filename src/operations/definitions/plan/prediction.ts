@@ -1,9 +1,9 @@
-import {groupBy} from '../../../lib/collections.js'
-import type {VhostState} from '../../../model/vhost_state.js'
-import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
-import {itemKeyOf, type Kind} from '../kinds/kind.js'
-import {toQueueDefinition} from '../kinds/queues.js'
-import type {Change} from './plan.js'
+import {groupBy} from '../../../lib/collections.ts'
+import type {VhostState} from '../../../model/vhost_state.ts'
+import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.ts'
+import {itemKeyOf, type Kind} from '../kinds/kind.ts'
+import {toQueueDefinition} from '../kinds/queues.ts'
+import type {Change} from './plan.ts'
 
 export type Step = Pick<Change, 'kind' | 'action' | 'item'>
 

@@ -1,12 +1,12 @@
-import {describeMissingAccess} from '../../../client/api/session/access.js'
-import * as session from '../../../client/api/session/index.js'
-import * as vhosts from '../../../client/api/vhosts/index.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {ToolError} from '../../../lib/errors.js'
-import {type AccessLevel, checkTag} from '../../preflight.js'
-import {kinds, vhost} from '../kinds/index.js'
-import type {Kind} from '../kinds/kind.js'
-import {ItemFilter} from './item_filter.js'
+import {describeMissingAccess} from '../../../client/api/session/access.ts'
+import * as session from '../../../client/api/session/index.ts'
+import * as vhosts from '../../../client/api/vhosts/index.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {ToolError} from '../../../lib/errors.ts'
+import {type AccessLevel, checkTag} from '../../preflight.ts'
+import {kinds, vhost} from '../kinds/index.ts'
+import type {Kind} from '../kinds/kind.ts'
+import {ItemFilter} from './item_filter.ts'
 
 /**
  * All types under `parameters`, including operator policies and limits, require `policymaker`. If a user could dump

@@ -1,23 +1,23 @@
-import type {HttpClient} from '../../../client/http/client.js'
-import {formatList} from '../../../lib/text.js'
-import {type Risk, toRisk} from '../../../model/risks/risk.js'
-import type {ItemRef} from '../../replace/item.js'
-import {describeJournal, isVerified, type Journal, quoteName, readJournals} from '../../replace/journal.js'
-import {describeOrphans} from '../../replace/lost_journal.js'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {formatList} from '../../../lib/text.ts'
+import {type Risk, toRisk} from '../../../model/risks/risk.ts'
+import type {ItemRef} from '../../replace/item.ts'
+import {describeJournal, isVerified, type Journal, quoteName, readJournals} from '../../replace/journal.ts'
+import {describeOrphans} from '../../replace/lost_journal.ts'
 import {
   inspectRun,
   listRecoverySteps,
   type RunSelection,
   selectsRun,
   type UnfinishedRun,
-} from '../../replace/recovery.js'
-import {usesItem} from '../../replace/shovels.js'
-import {temporaryObjectName} from '../../temporary.js'
-import {binding, exchange, parameter, permission, queue, topicPermission, user, vhost} from '../kinds/index.js'
-import {type DefinitionItem, itemKeyOf} from '../kinds/kind.js'
-import {selectMatching} from './affected_state.js'
-import {type Change, isPolicyKind, type Plan, type Recovery, type RequiredFlag} from './plan.js'
-import {duringReplacement} from './replacement_risks.js'
+} from '../../replace/recovery.ts'
+import {usesItem} from '../../replace/shovels.ts'
+import {temporaryObjectName} from '../../temporary.ts'
+import {binding, exchange, parameter, permission, queue, topicPermission, user, vhost} from '../kinds/index.ts'
+import {type DefinitionItem, itemKeyOf} from '../kinds/kind.ts'
+import {selectMatching} from './affected_state.ts'
+import {type Change, isPolicyKind, type Plan, type Recovery, type RequiredFlag} from './plan.ts'
+import {duringReplacement} from './replacement_risks.ts'
 
 const toKey = ({kind, vhost, name}: ItemRef) => itemKeyOf(kind === 'queue' ? queue : exchange, {vhost, name})
 

@@ -1,10 +1,10 @@
-import {listNamedVhosts} from '../../../client/api/lookup.js'
-import {findDefaultQueueType} from '../../../client/api/overview.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {ignoreStatus} from '../../../lib/errors.js'
-import {unsupportedArguments} from '../../../model/queue_arguments.js'
-import {queue, vhost} from '../kinds/index.js'
-import type {Change} from './plan.js'
+import {listNamedVhosts} from '../../../client/api/lookup.ts'
+import {findDefaultQueueType} from '../../../client/api/overview.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {ignoreStatus} from '../../../lib/errors.ts'
+import {unsupportedArguments} from '../../../model/queue_arguments.ts'
+import {queue, vhost} from '../kinds/index.ts'
+import type {Change} from './plan.ts'
 
 /** Lists the arguments that a queue type rejects, if a change creates a queue that gets the default type. */
 function listUnsupported({kind, action, item}: Change, type: string): string[] {

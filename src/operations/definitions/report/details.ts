@@ -1,10 +1,10 @@
-import {statisticsDisabledReason} from '../../../lib/errors.js'
-import {isSameJson, type Json} from '../../../lib/json.js'
-import {redactSecrets} from '../../../lib/redact.js'
-import {pluralize} from '../../../lib/text.js'
-import {describeMessages} from '../../../model/queue_counts.js'
-import {type Difference, formatFieldValue, mapScalars} from '../kinds/values.js'
-import {type Change, keepsMessages} from '../plan/plan.js'
+import {statisticsDisabledReason} from '../../../lib/errors.ts'
+import {isSameJson, type Json} from '../../../lib/json.ts'
+import {redactSecrets} from '../../../lib/redact.ts'
+import {pluralize} from '../../../lib/text.ts'
+import {describeMessages} from '../../../model/queue_counts.ts'
+import {type Difference, formatFieldValue, mapScalars} from '../kinds/values.ts'
+import {type Change, keepsMessages} from '../plan/plan.ts'
 
 /** Redacts the values of a difference. Returns only the path if the field is secret, or if only secrets differ. */
 export function redactDifference({isSecret, item}: Change, {path, from, to}: Difference): Difference {

@@ -1,14 +1,14 @@
-import {compareBytes} from '../../../lib/byte_order.js'
-import {countBy, groupBy} from '../../../lib/collections.js'
-import {type Json, type JsonObject, omitUndefined} from '../../../lib/json.js'
-import {maxOf} from '../../../lib/numbers.js'
-import {pluralize} from '../../../lib/text.js'
-import type {Risk} from '../../../model/risks/risk.js'
-import {escapeLineForTerminal} from '../../../output/terminal.js'
-import {type DefinitionItem, isInVhost} from '../kinds/kind.js'
-import {describeItem, quote} from '../load/naming.js'
-import {formatOverrides} from '../load/overrides.js'
-import type {Outcome, Outcomes} from '../plan/outcomes.js'
+import {compareBytes} from '../../../lib/byte_order.ts'
+import {countBy, groupBy} from '../../../lib/collections.ts'
+import {type Json, type JsonObject, omitUndefined} from '../../../lib/json.ts'
+import {maxOf} from '../../../lib/numbers.ts'
+import {pluralize} from '../../../lib/text.ts'
+import type {Risk} from '../../../model/risks/risk.ts'
+import {escapeLineForTerminal} from '../../../output/terminal.ts'
+import {type DefinitionItem, isInVhost} from '../kinds/kind.ts'
+import {describeItem, quote} from '../load/naming.ts'
+import {formatOverrides} from '../load/overrides.ts'
+import type {Outcome, Outcomes} from '../plan/outcomes.ts'
 import {
   type Change,
   type ChangeAction,
@@ -18,9 +18,9 @@ import {
   type Recovery,
   type RequiredFlag,
   requiredFlags,
-} from '../plan/plan.js'
-import {describeChange, redactDifference} from './details.js'
-import {describeSharedCause, redactRisks} from './risks.js'
+} from '../plan/plan.ts'
+import {describeChange, redactDifference} from './details.ts'
+import {describeSharedCause, redactRisks} from './risks.ts'
 
 /** The action or failure that determines the colour of a line in a printed plan. */
 type PlanTone = ChangeAction | 'failed'

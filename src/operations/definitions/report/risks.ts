@@ -1,10 +1,10 @@
-import {countBy, groupBy} from '../../../lib/collections.js'
-import type {BehaviourChange} from '../../../model/behaviour/change.js'
-import {describeMessages} from '../../../model/queue_counts.js'
-import {type Risk, riskCauses, toRiskKey} from '../../../model/risks/risk.js'
-import {escapeLineForTerminal} from '../../../output/terminal.js'
-import {isRiskOf, type Plan} from '../plan/plan.js'
-import {formatDifference} from './details.js'
+import {countBy, groupBy} from '../../../lib/collections.ts'
+import type {BehaviourChange} from '../../../model/behaviour/change.ts'
+import {describeMessages} from '../../../model/queue_counts.ts'
+import {type Risk, riskCauses, toRiskKey} from '../../../model/risks/risk.ts'
+import {escapeLineForTerminal} from '../../../output/terminal.ts'
+import {isRiskOf, type Plan} from '../plan/plan.ts'
+import {formatDifference} from './details.ts'
 
 /** A section below the changes of a plan, such as "Risk of message loss". Its strings have no control characters. */
 export interface PlanSection {

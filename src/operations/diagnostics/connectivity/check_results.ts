@@ -1,4 +1,4 @@
-import {isAccessDenied, ToolError} from '../../../lib/errors.js'
+import {isAccessDenied, ToolError} from '../../../lib/errors.ts'
 
 /** The result of one connectivity check. All fields except `isAccessDenied` appear in the output of `doctor`. */
 export interface ConnectivityResult {

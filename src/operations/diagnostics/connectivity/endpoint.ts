@@ -1,12 +1,12 @@
 import type {Duplex} from 'node:stream'
-import {type ForwardProxy, isLoopback, type Target} from '../../../client/http/options.js'
-import {connectToProxy, proxyAuthHeaders} from '../../../client/http/proxied.js'
-import type {Settings} from '../../../config/resolve.js'
-import type {Context} from '../../../output/context.js'
-import {checkBroker} from './broker.js'
-import {checkTls} from './certificates.js'
-import {type ConnectivityResult, errorToResult, okResult, warningResult} from './check_results.js'
-import {checkDns, checkTcp, toSocketAddress} from './network.js'
+import {type ForwardProxy, isLoopback, type Target} from '../../../client/http/options.ts'
+import {connectToProxy, proxyAuthHeaders} from '../../../client/http/proxied.ts'
+import type {Settings} from '../../../config/resolve.ts'
+import type {Context} from '../../../output/context.ts'
+import {checkBroker} from './broker.ts'
+import {checkTls} from './certificates.ts'
+import {type ConnectivityResult, errorToResult, okResult, warningResult} from './check_results.ts'
+import {checkDns, checkTcp, toSocketAddress} from './network.ts'
 
 const maxStepTimeout = 10
 

@@ -1,8 +1,8 @@
 import {lookup} from 'node:dns/promises'
 import {connect, isIP} from 'node:net'
-import {getHost, getPort} from '../../../config/urls.js'
+import {getHost, getPort} from '../../../config/urls.ts'
 
-import {type ConnectivityResult, failedResult, okResult, warningResult} from './check_results.js'
+import {type ConnectivityResult, failedResult, okResult, warningResult} from './check_results.ts'
 
 export interface SocketAddress {
   /** A hostname or an IP address. IPv6 addresses have no brackets. */

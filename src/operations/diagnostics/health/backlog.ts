@@ -1,7 +1,7 @@
-import type {MetricDetails} from '../../../client/api/statistics.js'
-import {formatDuration, formatPerSecond, formatQuantity} from '../../../lib/numbers.js'
-import {lastingSuffix} from '../../../model/lasting_exchanges.js'
-import {isConstant, type QueueSnapshot} from '../../snapshot/history.js'
+import type {MetricDetails} from '../../../client/api/statistics.ts'
+import {formatDuration, formatPerSecond, formatQuantity} from '../../../lib/numbers.ts'
+import {lastingSuffix} from '../../../model/lasting_exchanges.ts'
+import {isConstant, type QueueSnapshot} from '../../snapshot/history.ts'
 import {
   hasBeenDrainedByPolling,
   hasHadConsumer,
@@ -9,11 +9,11 @@ import {
   isSustained,
   listRecentIncreases,
   maxUsualDelayMs,
-} from '../activity.js'
-import {type ClusterView, healthRule} from '../cluster_view.js'
-import {queueFinding, type Severity} from '../finding.js'
-import {mayBeCelery} from './clients.js'
-import {findReachedLimit} from './limits.js'
+} from '../activity.ts'
+import {type ClusterView, healthRule} from '../cluster_view.ts'
+import {queueFinding, type Severity} from '../finding.ts'
+import {mayBeCelery} from './clients.ts'
+import {findReachedLimit} from './limits.ts'
 
 /** Returns the last minute's samples, newest first, without the latest, whose value may not be final yet. */
 const lengthSamples = ({messages_details: details}: Pick<QueueSnapshot, 'messages_details'>) =>

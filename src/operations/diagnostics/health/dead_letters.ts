@@ -1,10 +1,10 @@
-import {groupBy, groupValues} from '../../../lib/collections.js'
-import {formatCount, formatQuantity} from '../../../lib/numbers.js'
-import type {Messages} from '../../../model/binding_match.js'
-import type {DeadLetterRoute} from '../../../model/dead_letters.js'
-import {countPolls} from '../../../model/polling.js'
-import {describeState, isAvailable} from '../../../model/queue_counts.js'
-import type {QueueSnapshot} from '../../snapshot/history.js'
+import {groupBy, groupValues} from '../../../lib/collections.ts'
+import {formatCount, formatQuantity} from '../../../lib/numbers.ts'
+import type {Messages} from '../../../model/binding_match.ts'
+import type {DeadLetterRoute} from '../../../model/dead_letters.ts'
+import {countPolls} from '../../../model/polling.ts'
+import {describeState, isAvailable} from '../../../model/queue_counts.ts'
+import type {QueueSnapshot} from '../../snapshot/history.ts'
 import {
   expiresToItself,
   hasHadConsumer,
@@ -13,10 +13,10 @@ import {
   isSustained,
   listRecentIncreases,
   maxUsualDelayMs,
-} from '../activity.js'
-import {type ClusterView, healthRule, warningRule} from '../cluster_view.js'
-import {type FindingSubject, findingsByVhost, queueCommandArgs, queueFinding, type Severity} from '../finding.js'
-import {findReachedLimit} from './limits.js'
+} from '../activity.ts'
+import {type ClusterView, healthRule, warningRule} from '../cluster_view.ts'
+import {type FindingSubject, findingsByVhost, queueCommandArgs, queueFinding, type Severity} from '../finding.ts'
+import {findReachedLimit} from './limits.ts'
 
 /** Why dead letters reach no queue. */
 interface DeadEnd {

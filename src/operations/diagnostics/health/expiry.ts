@@ -1,8 +1,8 @@
-import {formatDuration} from '../../../lib/numbers.js'
-import {countPolls} from '../../../model/polling.js'
-import {hasHadConsumer, isAgeing, isReceiving} from '../activity.js'
-import {healthRule} from '../cluster_view.js'
-import {queueFinding} from '../finding.js'
+import {formatDuration} from '../../../lib/numbers.ts'
+import {countPolls} from '../../../model/polling.ts'
+import {hasHadConsumer, isAgeing, isReceiving} from '../activity.ts'
+import {healthRule} from '../cluster_view.ts'
+import {queueFinding} from '../finding.ts'
 
 /**
  * A quorum delay queue is deleted `expires` after its creation, so only messages that arrive in the first

@@ -1,10 +1,10 @@
-import {formatQuantity, formatSize} from '../../../lib/numbers.js'
-import {countOf, isKnownToReach, sumOf} from '../../../model/queue_counts.js'
-import type {QueueSnapshot} from '../../snapshot/history.js'
-import type {LimitUsage} from '../../snapshot/snapshot.js'
-import {isConsumed, isReceiving} from '../activity.js'
-import {type ClusterView, healthRule} from '../cluster_view.js'
-import {queueFinding, vhostSubject} from '../finding.js'
+import {formatQuantity, formatSize} from '../../../lib/numbers.ts'
+import {countOf, isKnownToReach, sumOf} from '../../../model/queue_counts.ts'
+import type {QueueSnapshot} from '../../snapshot/history.ts'
+import type {LimitUsage} from '../../snapshot/snapshot.ts'
+import {isConsumed, isReceiving} from '../activity.ts'
+import {type ClusterView, healthRule} from '../cluster_view.ts'
+import {queueFinding, vhostSubject} from '../finding.ts'
 
 /**
  * Returns the `max-length` or `max-length-bytes` that a queue has reached. The byte limit counts as reached if another

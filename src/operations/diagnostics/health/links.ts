@@ -1,7 +1,7 @@
-import {withoutValues} from '../../../client/exit_reason.js'
-import type {MissingEnd, ShovelSnapshot} from '../../snapshot/snapshot.js'
-import {healthRule} from '../cluster_view.js'
-import {queueCommandArgs} from '../finding.js'
+import {withoutValues} from '../../../client/exit_reason.ts'
+import type {MissingEnd, ShovelSnapshot} from '../../snapshot/snapshot.ts'
+import {healthRule} from '../cluster_view.ts'
+import {queueCommandArgs} from '../finding.ts'
 
 /** The states of a shovel or a federation link that does not work. A link that stays `starting` cannot connect. */
 const failedStates = new Set(['not started', 'starting', 'terminated', 'error', 'shutdown', 'unknown'])

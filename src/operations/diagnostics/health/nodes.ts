@@ -1,11 +1,11 @@
-import type {Alarm} from '../../../client/api/health.js'
-import {lacksStatistics, type MonitoredNode} from '../../../client/api/nodes/index.js'
-import {statisticsDisabledReason} from '../../../lib/errors.js'
-import {formatSize} from '../../../lib/numbers.js'
-import {traceExchange} from '../../messages/trace/sources.js'
-import {healthRule, warningRule} from '../cluster_view.js'
-import {type RuleFinding, vhostSubject} from '../finding.js'
-import {isBlocked} from './clients.js'
+import type {Alarm} from '../../../client/api/health.ts'
+import {lacksStatistics, type MonitoredNode} from '../../../client/api/nodes/index.ts'
+import {statisticsDisabledReason} from '../../../lib/errors.ts'
+import {formatSize} from '../../../lib/numbers.ts'
+import {traceExchange} from '../../messages/trace/sources.ts'
+import {healthRule, warningRule} from '../cluster_view.ts'
+import {type RuleFinding, vhostSubject} from '../finding.ts'
+import {isBlocked} from './clients.ts'
 
 export const alarmRule = healthRule('alarm', 'blocked', (cluster) =>
   cluster.snapshot.alarms.map(({node, resource}) => {

@@ -1,14 +1,14 @@
-import {groupBy} from '../../../lib/collections.js'
+import {groupBy} from '../../../lib/collections.ts'
 import {
   findPolicyBlocker,
   findUnknownPolicy,
   type PolicyBlocker,
   resolveEffectivePolicy,
-} from '../../../model/effective_policy.js'
-import {affectsExchanges, type NamedPolicy} from '../../../model/policy.js'
-import type {QueueSnapshot} from '../../snapshot/history.js'
-import {type ClusterView, healthRule} from '../cluster_view.js'
-import {queueCommandArgs, type RuleFinding} from '../finding.js'
+} from '../../../model/effective_policy.ts'
+import {affectsExchanges, type NamedPolicy} from '../../../model/policy.ts'
+import type {QueueSnapshot} from '../../snapshot/history.ts'
+import {type ClusterView, healthRule} from '../cluster_view.ts'
+import {queueCommandArgs, type RuleFinding} from '../finding.ts'
 
 /** Reports policies whose pattern is too slow to evaluate, or uses syntax that JavaScript lacks. */
 export const uncheckedPoliciesRule = healthRule('unchecked-policies', 'unknown', (cluster) =>

@@ -1,17 +1,17 @@
-import {formatQuantity} from '../../../lib/numbers.js'
-import {selectPlural} from '../../../lib/text.js'
-import {countsFromStatistics} from '../../../model/queue.js'
+import {formatQuantity} from '../../../lib/numbers.ts'
+import {selectPlural} from '../../../lib/text.ts'
+import {countsFromStatistics} from '../../../model/queue.ts'
 import {
   countSpareMembers,
   describeState,
   hasNoReplica,
   isAvailable,
   noReplicaAdvice,
-} from '../../../model/queue_counts.js'
-import type {QueueSnapshot} from '../../snapshot/history.js'
-import {leaderlessProblem} from '../../state/leaderless_queues.js'
-import {toEnd} from '../../state/shovels.js'
-import {toMoveNamePattern} from '../../temporary.js'
+} from '../../../model/queue_counts.ts'
+import type {QueueSnapshot} from '../../snapshot/history.ts'
+import {leaderlessProblem} from '../../state/leaderless_queues.ts'
+import {toEnd} from '../../state/shovels.ts'
+import {toMoveNamePattern} from '../../temporary.ts'
 import {
   hasBeenDrainedByPolling,
   hasHadConsumer,
@@ -19,9 +19,9 @@ import {
   listRecentIncreases,
   recentSeconds,
   sumRecentIncreases,
-} from '../activity.js'
-import {type ClusterView, healthRule} from '../cluster_view.js'
-import {findingsByVhost, queueCommandArgs, queueFinding, vhostSubject} from '../finding.js'
+} from '../activity.ts'
+import {type ClusterView, healthRule} from '../cluster_view.ts'
+import {findingsByVhost, queueCommandArgs, queueFinding, vhostSubject} from '../finding.ts'
 
 export const queueDownRule = healthRule('queue-down', 'down', ({queues, snapshot: {nodes}}) => {
   const isInService = (member: string) =>

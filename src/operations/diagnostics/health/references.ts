@@ -1,9 +1,9 @@
-import {isObject, type Json} from '../../../lib/json.js'
-import type {NamedPolicy} from '../../../model/policy.js'
-import {keyOf} from '../../../model/topology.js'
-import {type ClusterView, healthRule} from '../cluster_view.js'
-import type {FindingSubject, RuleFinding} from '../finding.js'
-import {deadLettersRule} from './dead_letters.js'
+import {isObject, type Json} from '../../../lib/json.ts'
+import type {NamedPolicy} from '../../../model/policy.ts'
+import {keyOf} from '../../../model/topology.ts'
+import {type ClusterView, healthRule} from '../cluster_view.ts'
+import type {FindingSubject, RuleFinding} from '../finding.ts'
+import {deadLettersRule} from './dead_letters.ts'
 
 type Owner = Required<FindingSubject>
 

@@ -1,12 +1,12 @@
-import {type Connection, getClientName} from '../../../client/api/connections/index.js'
-import type {MetricDetails} from '../../../client/api/statistics.js'
-import {groupBy} from '../../../lib/collections.js'
-import {formatPerSecond} from '../../../lib/numbers.js'
-import type {ChannelSnapshot} from '../../snapshot/history.js'
-import type {ExchangeSnapshot} from '../../snapshot/snapshot.js'
-import {type ClusterView, healthRule} from '../cluster_view.js'
-import {divisibleFinding, subjectsOrVhost} from '../finding.js'
-import {mayBeCelery} from './clients.js'
+import {type Connection, getClientName} from '../../../client/api/connections/index.ts'
+import type {MetricDetails} from '../../../client/api/statistics.ts'
+import {groupBy} from '../../../lib/collections.ts'
+import {formatPerSecond} from '../../../lib/numbers.ts'
+import type {ChannelSnapshot} from '../../snapshot/history.ts'
+import type {ExchangeSnapshot} from '../../snapshot/snapshot.ts'
+import {type ClusterView, healthRule} from '../cluster_view.ts'
+import {divisibleFinding, subjectsOrVhost} from '../finding.ts'
+import {mayBeCelery} from './clients.ts'
 
 const toRate = (details: MetricDetails | undefined) => Number(details?.avg_rate ?? details?.rate ?? 0)
 const dropRate = ({message_stats: stats}: ChannelSnapshot) => toRate(stats?.drop_unroutable_details)

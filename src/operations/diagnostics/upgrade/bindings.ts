@@ -1,8 +1,8 @@
-import {groupValues} from '../../../lib/collections.js'
-import {formatList, selectPlural} from '../../../lib/text.js'
-import {type Exchange, keyOf} from '../../../model/topology.js'
-import type {RuleFinding} from '../finding.js'
-import {gainsCapability, type UpgradeContext, type UpgradeRule} from './rule.js'
+import {groupValues} from '../../../lib/collections.ts'
+import {formatList, selectPlural} from '../../../lib/text.ts'
+import {type Exchange, keyOf} from '../../../model/topology.ts'
+import type {RuleFinding} from '../finding.ts'
+import {gainsCapability, type UpgradeContext, type UpgradeRule} from './rule.ts'
 
 /** The topic exchanges that RabbitMQ creates itself, which definitions files omit. */
 const builtInTopicExchanges = ['amq.topic', 'amq.rabbitmq.trace', 'amq.rabbitmq.event', 'amq.rabbitmq.log']

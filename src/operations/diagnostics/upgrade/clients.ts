@@ -1,12 +1,12 @@
-import {type Connection, isAmqp10Client} from '../../../client/api/connections/index.js'
-import {groupBy} from '../../../lib/collections.js'
-import {selectPlural} from '../../../lib/text.js'
-import {isAtLeast, supports} from '../../../model/capabilities.js'
-import type {Queue} from '../../../model/queue.js'
-import {keyOf} from '../../../model/topology.js'
-import {listWithGlobalPrefetch} from '../../state/clients.js'
-import {listMirroredQueues, toQueueFindings} from './queues.js'
-import {clusterFinding, type UpgradeContext, type UpgradeRule} from './rule.js'
+import {type Connection, isAmqp10Client} from '../../../client/api/connections/index.ts'
+import {groupBy} from '../../../lib/collections.ts'
+import {selectPlural} from '../../../lib/text.ts'
+import {isAtLeast, supports} from '../../../model/capabilities.ts'
+import type {Queue} from '../../../model/queue.ts'
+import {keyOf} from '../../../model/topology.ts'
+import {listWithGlobalPrefetch} from '../../state/clients.ts'
+import {listMirroredQueues, toQueueFindings} from './queues.ts'
+import {clusterFinding, type UpgradeContext, type UpgradeRule} from './rule.ts'
 
 const connectionNames = (connections: readonly Connection[]) => connections.map(({name}) => name)
 

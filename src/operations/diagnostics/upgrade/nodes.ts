@@ -1,10 +1,10 @@
-import {isKhepriEnabled} from '../../../client/api/features.js'
-import {selectPlural} from '../../../lib/text.js'
-import {isAtLeast, seriesOf} from '../../../model/capabilities.js'
-import {type DiagnosticRule, findingsByVhost} from '../finding.js'
-import {listTransientQueues} from './queues.js'
-import {clusterFinding, crossesVersion, type UpgradeContext, type UpgradeRule} from './rule.js'
-import {findErlangStopover, minErlangVersion, oldestSeries} from './versions.js'
+import {isKhepriEnabled} from '../../../client/api/features.ts'
+import {selectPlural} from '../../../lib/text.ts'
+import {isAtLeast, seriesOf} from '../../../model/capabilities.ts'
+import {type DiagnosticRule, findingsByVhost} from '../finding.ts'
+import {listTransientQueues} from './queues.ts'
+import {clusterFinding, crossesVersion, type UpgradeContext, type UpgradeRule} from './rule.ts'
+import {findErlangStopover, minErlangVersion, oldestSeries} from './versions.ts'
 
 export const noUpgradePathRule: UpgradeRule = {
   name: 'no-upgrade-path',

@@ -1,7 +1,7 @@
-import {selectPlural} from '../../../lib/text.js'
-import {maxPatternBytes} from '../../../model/byte_pattern.js'
-import {type FindingSubject, findingsByVhost, type RuleFinding} from '../finding.js'
-import {gainsCapability, type UpgradeRule} from './rule.js'
+import {selectPlural} from '../../../lib/text.ts'
+import {maxPatternBytes} from '../../../model/byte_pattern.ts'
+import {type FindingSubject, findingsByVhost, type RuleFinding} from '../finding.ts'
+import {gainsCapability, type UpgradeRule} from './rule.ts'
 
 const hasLongPattern = (...patterns: unknown[]): boolean =>
   patterns.some((each) => Buffer.byteLength(String(each)) > maxPatternBytes)

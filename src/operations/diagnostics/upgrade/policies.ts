@@ -1,9 +1,9 @@
-import {groupValues} from '../../../lib/collections.js'
-import {formatList, selectPlural} from '../../../lib/text.js'
-import {findUnknownPolicy, findUnsupportedSettings, resolvePossiblePolicies} from '../../../model/effective_policy.js'
-import {findingsByVhost} from '../finding.js'
-import {listMirroredQueues, toConversionCommand} from './queues.js'
-import {crossesVersion, type UpgradeRule} from './rule.js'
+import {groupValues} from '../../../lib/collections.ts'
+import {formatList, selectPlural} from '../../../lib/text.ts'
+import {findUnknownPolicy, findUnsupportedSettings, resolvePossiblePolicies} from '../../../model/effective_policy.ts'
+import {findingsByVhost} from '../finding.ts'
+import {listMirroredQueues, toConversionCommand} from './queues.ts'
+import {crossesVersion, type UpgradeRule} from './rule.ts'
 
 export const locatorPoliciesRule: UpgradeRule = {
   name: 'locator-policies',

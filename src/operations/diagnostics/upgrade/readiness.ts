@@ -1,7 +1,7 @@
-import {selectPlural} from '../../../lib/text.js'
-import {findingsByVhost} from '../finding.js'
-import {alarmRule, maintenanceRule, mixedVersionsRule, nodeDownRule, partitionRule} from '../health/nodes.js'
-import type {UpgradeRule} from './rule.js'
+import {selectPlural} from '../../../lib/text.ts'
+import {findingsByVhost} from '../finding.ts'
+import {alarmRule, maintenanceRule, mixedVersionsRule, nodeDownRule, partitionRule} from '../health/nodes.ts'
+import type {UpgradeRule} from './rule.ts'
 
 const source = 'https://www.rabbitmq.com/docs/rolling-upgrade'
 

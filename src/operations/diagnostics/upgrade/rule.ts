@@ -1,10 +1,10 @@
-import type {FeatureFlag} from '../../../client/api/features.js'
-import type {Grant, TopicGrant} from '../../../client/api/permissions/index.js'
-import type {Term} from '../../../lib/erlang/term.js'
-import {type Capability, isAtLeast, supports} from '../../../model/capabilities.js'
-import type {ClusterView} from '../cluster_view.js'
-import type {DiagnosticRule, RuleFinding} from '../finding.js'
-import {toNewestPatch} from './versions.js'
+import type {FeatureFlag} from '../../../client/api/features.ts'
+import type {Grant, TopicGrant} from '../../../client/api/permissions/index.ts'
+import type {Term} from '../../../lib/erlang/term.ts'
+import {type Capability, isAtLeast, supports} from '../../../model/capabilities.ts'
+import type {ClusterView} from '../cluster_view.ts'
+import type {DiagnosticRule, RuleFinding} from '../finding.ts'
+import {toNewestPatch} from './versions.ts'
 
 /** The input of the upgrade rules. Optional fields are `undefined` if the information is not available. */
 export interface UpgradeContext {

@@ -1,8 +1,8 @@
-import {getProplistValue, termToString} from '../../../lib/erlang/parse.js'
-import {atomName, type Term} from '../../../lib/erlang/term.js'
-import {formatList} from '../../../lib/text.js'
-import {isAmqp091Client} from './clients.js'
-import {clusterFinding, crossesVersion, gainsCapability, type UpgradeContext, type UpgradeRule} from './rule.js'
+import {getProplistValue, termToString} from '../../../lib/erlang/parse.ts'
+import {atomName, type Term} from '../../../lib/erlang/term.ts'
+import {formatList} from '../../../lib/text.ts'
+import {isAmqp091Client} from './clients.ts'
+import {clusterFinding, crossesVersion, gainsCapability, type UpgradeContext, type UpgradeRule} from './rule.ts'
 
 /** A setting of `rabbitmq.conf` with which a node of a newer version does not start. */
 interface RejectedSetting {

@@ -1,5 +1,5 @@
-import {uncheckedPoliciesRule} from '../health/policies.js'
-import {clusterFinding, type UpgradeRule} from './rule.js'
+import {uncheckedPoliciesRule} from '../health/policies.ts'
+import {clusterFinding, type UpgradeRule} from './rule.ts'
 
 export const xDeathRule: UpgradeRule = {
   name: 'x-death',

@@ -1,4 +1,4 @@
-import {isAtLeast, seriesOf, sortVersions} from '../../../model/capabilities.js'
+import {isAtLeast, seriesOf, sortVersions} from '../../../model/capabilities.ts'
 
 interface SeriesRequirements {
   /** The minimum version of each series from which a direct in-place upgrade is supported. */

@@ -1,10 +1,10 @@
-import type {HttpClient} from '../../../client/http/client.js'
-import {findArrivalRisks, type Incoming} from '../../../model/risks/arrivals.js'
-import {findRefusal, isExempt} from '../../../model/risks/exemptions.js'
-import type {Risk} from '../../../model/risks/risk.js'
-import {emptyVolume, sumVolumes, unknownVolume, type VhostState, type Volume} from '../../../model/vhost_state.js'
-import {loadVhost} from '../../state/load.js'
-import {measureRisks} from '../../state/risks.js'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {findArrivalRisks, type Incoming} from '../../../model/risks/arrivals.ts'
+import {findRefusal, isExempt} from '../../../model/risks/exemptions.ts'
+import type {Risk} from '../../../model/risks/risk.ts'
+import {emptyVolume, sumVolumes, unknownVolume, type VhostState, type Volume} from '../../../model/vhost_state.ts'
+import {loadVhost} from '../../state/load.ts'
+import {measureRisks} from '../../state/risks.ts'
 
 /** The queue and the routing key of restored messages, from which their dead-letter route is traced. */
 interface Route {
@@ -85,13 +85,11 @@ export class ArrivalCheck {
   readonly #routesByTarget = new Map<string, Set<Route>>()
   readonly #client: HttpClient
   readonly #vhost: string
+  readonly hasFile: boolean
 
   /** @param hasFile whether the messages come from a file, which still has them if they expire */
-  constructor(
-    client: HttpClient,
-    vhost: string,
-    readonly hasFile: boolean,
-  ) {
+  constructor(client: HttpClient, vhost: string, hasFile: boolean) {
+    this.hasFile = hasFile
     this.#client = client
     this.#vhost = vhost
   }

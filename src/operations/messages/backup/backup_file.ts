@@ -1,10 +1,10 @@
 import {closeSync, fsyncSync, ftruncateSync, lstatSync, openSync, rmSync, writeFileSync} from 'node:fs'
 import {dirname} from 'node:path'
 
-import type {ShownMessage} from '../../../client/api/messages/index.js'
-import {ToolError} from '../../../lib/errors.js'
-import {stringify} from '../../../lib/json.js'
-import {syncDirectory} from '../../../output/files.js'
+import type {ShownMessage} from '../../../client/api/messages/index.ts'
+import {ToolError} from '../../../lib/errors.ts'
+import {stringify} from '../../../lib/json.ts'
+import {syncDirectory} from '../../../output/files.ts'
 
 /** Thrown if a backup file cannot be created or written (exit code 74). */
 export class BackupFileError extends ToolError {
@@ -40,8 +40,11 @@ export class BackupFile {
     throw new BackupFileError(path, {code: 'EEXIST'})
   }
 
+  readonly path: string
+
   /** Creates the file. @throws BackupFileError, also if it exists */
-  constructor(readonly path: string) {
+  constructor(path: string) {
+    this.path = path
     try {
       this.#descriptor = openSync(path, 'wx', 0o600)
     } catch (error) {

@@ -1,13 +1,13 @@
-import {countCutOff} from '../../../client/api/messages/fetch_limits.js'
-import * as messages from '../../../client/api/messages/index.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {AlreadyReported, HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
-import {pluralize} from '../../../lib/text.js'
-import {createOrderRefusal, fingerprintMessage, OrderedPeek, readQueueLength} from '../ordered_peek.js'
-import {findPeekDelay, type Peek, type PeekPlan} from '../peek.js'
-import {BackupFileError} from './backup_file.js'
-import {createLossError} from './exceeded_messages.js'
-import {RecoveryBuffer} from './recovery_buffer.js'
+import {countCutOff} from '../../../client/api/messages/fetch_limits.ts'
+import * as messages from '../../../client/api/messages/index.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {AlreadyReported, HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.ts'
+import {pluralize} from '../../../lib/text.ts'
+import {createOrderRefusal, fingerprintMessage, OrderedPeek, readQueueLength} from '../ordered_peek.ts'
+import {findPeekDelay, type Peek, type PeekPlan} from '../peek.ts'
+import {BackupFileError} from './backup_file.ts'
+import {createLossError} from './exceeded_messages.ts'
+import {RecoveryBuffer} from './recovery_buffer.ts'
 
 type Received = messages.ReceivedMessage
 

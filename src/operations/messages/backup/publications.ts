@@ -1,7 +1,7 @@
-import {clock, sleepUntil} from '../../../lib/clock.js'
-import {UnknownOutcome} from '../../../lib/errors.js'
-import {formatApproximateDuration} from '../../../lib/numbers.js'
-import {pluralize} from '../../../lib/text.js'
+import {clock, sleepUntil} from '../../../lib/clock.ts'
+import {UnknownOutcome} from '../../../lib/errors.ts'
+import {formatApproximateDuration} from '../../../lib/numbers.ts'
+import {pluralize} from '../../../lib/text.ts'
 
 /** How long to publish before estimating the time left. An earlier estimate would be mostly noise. */
 const minSampleMs = 2000

@@ -2,9 +2,9 @@ import {mkdtemp, writeFile} from 'node:fs/promises'
 import {homedir, tmpdir} from 'node:os'
 import {join} from 'node:path'
 
-import type {ReceivedMessage} from '../../../client/api/messages/index.js'
-import {stringify} from '../../../lib/json.js'
-import {isStdoutPiped} from '../../../output/signals.js'
+import type {ReceivedMessage} from '../../../client/api/messages/index.ts'
+import {stringify} from '../../../lib/json.ts'
+import {isStdoutPiped} from '../../../output/signals.ts'
 
 /** How many printed characters are kept if stdout is a pipe, whose reader may buffer megabytes. */
 const maxBufferedChars = 16_000_000

@@ -1,25 +1,27 @@
-import {describeCutOff} from '../../../client/api/messages/fetch_limits.js'
-import type {ReceivedMessage, ShownMessage} from '../../../client/api/messages/index.js'
-import {findRestoreBlocker} from '../../../client/api/messages/losses.js'
-import {nodeSupports} from '../../../client/api/versions.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {ToolError} from '../../../lib/errors.js'
-import {formatCount} from '../../../lib/numbers.js'
-import {pluralize} from '../../../lib/text.js'
-import type {Queue} from '../../../model/queue.js'
-import {describeAmqp10Loss, hasAmqp10Clients} from '../../state/amqp10.js'
-import {fetchFreshDepth, type QueueDepth, type ResourceRef} from '../../state/counts.js'
-import {countWithheld, describeDelayed} from '../../state/delayed_messages.js'
+import {describeCutOff} from '../../../client/api/messages/fetch_limits.ts'
+import type {ReceivedMessage, ShownMessage} from '../../../client/api/messages/index.ts'
+import {findRestoreBlocker} from '../../../client/api/messages/losses.ts'
+import {nodeSupports} from '../../../client/api/versions.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {ToolError} from '../../../lib/errors.ts'
+import {formatCount} from '../../../lib/numbers.ts'
+import {pluralize} from '../../../lib/text.ts'
+import type {Queue} from '../../../model/queue.ts'
+import {describeAmqp10Loss, hasAmqp10Clients} from '../../state/amqp10.ts'
+import {fetchFreshDepth, type QueueDepth, type ResourceRef} from '../../state/counts.ts'
+import {countWithheld, describeDelayed} from '../../state/delayed_messages.ts'
 
 /** Checks that a file, whose messages are still in their queue, can restore them. */
 export class CopyCheck {
   #count = 0
   #blocker: string | undefined
+  readonly client: HttpClient
+  readonly queue: Queue
 
-  constructor(
-    readonly client: HttpClient,
-    readonly queue: Queue,
-  ) {}
+  constructor(client: HttpClient, queue: Queue) {
+    this.client = client
+    this.queue = queue
+  }
 
   async add(saved: readonly ShownMessage[]): Promise<void> {
     for (const message of saved) {

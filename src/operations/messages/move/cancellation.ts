@@ -1,10 +1,10 @@
-import type {HttpClient} from '../../../client/http/client.js'
-import {tokenAdvice} from '../../../client/http/login.js'
-import {createHooks} from '../../../config/connect.js'
-import type {Settings} from '../../../config/resolve.js'
-import {clock} from '../../../lib/clock.js'
-import {ToolError} from '../../../lib/errors.js'
-import type {Context} from '../../../output/context.js'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {tokenAdvice} from '../../../client/http/login.ts'
+import {createHooks} from '../../../config/connect.ts'
+import type {Settings} from '../../../config/resolve.ts'
+import {clock} from '../../../lib/clock.ts'
+import {ToolError} from '../../../lib/errors.ts'
+import type {Context} from '../../../output/context.ts'
 
 export interface Cancellation {
   /** Aborted by a termination signal or --timeout, and shortly before an OAuth 2 token that cannot be renewed expires. */

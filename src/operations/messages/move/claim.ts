@@ -1,8 +1,8 @@
-import type {HttpClient} from '../../../client/http/client.js'
-import type {Context} from '../../../output/context.js'
-import type {ResourceRef} from '../../state/counts.js'
-import {withRouteCleanup} from './errors.js'
-import {TemporaryRoute} from './route.js'
+import type {HttpClient} from '../../../client/http/client.ts'
+import type {Context} from '../../../output/context.ts'
+import type {ResourceRef} from '../../state/counts.ts'
+import {withRouteCleanup} from './errors.ts'
+import {TemporaryRoute} from './route.ts'
 
 const maxReadDurationMs = 60_000
 

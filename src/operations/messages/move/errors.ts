@@ -1,5 +1,5 @@
-import {ToolError} from '../../../lib/errors.js'
-import type {ResourceRef} from '../../state/counts.js'
+import {ToolError} from '../../../lib/errors.ts'
+import type {ResourceRef} from '../../state/counts.ts'
 
 /** Thrown (3) if the broker is unavailable or refuses the credentials, and a shovel may go on moving messages. */
 export class MoveInProgressError extends ToolError {}

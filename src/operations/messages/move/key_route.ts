@@ -1,11 +1,11 @@
-import type {HttpClient} from '../../../client/http/client.js'
-import {mapConcurrently} from '../../../lib/parallel.js'
-import type {Messages} from '../../../model/binding_match.js'
-import type {ResourceRef} from '../../state/counts.js'
-import {assertMayDeliver} from '../lasting_exchange.js'
-import {StagedRoute} from './staged_route.js'
-import type {StagingOptions} from './staging_plan.js'
-import type {TransferTarget} from './staging_queues.js'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {mapConcurrently} from '../../../lib/parallel.ts'
+import type {Messages} from '../../../model/binding_match.ts'
+import type {ResourceRef} from '../../state/counts.ts'
+import {assertMayDeliver} from '../lasting_exchange.ts'
+import {StagedRoute} from './staged_route.ts'
+import type {StagingOptions} from './staging_plan.ts'
+import type {TransferTarget} from './staging_queues.ts'
 
 interface KeyRouteOptions extends StagingOptions {
   /** The routing keys and topic patterns with which messages may go to the destination. */

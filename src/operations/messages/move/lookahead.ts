@@ -1,11 +1,11 @@
-import * as messages from '../../../client/api/messages/index.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {ignoreError, TooLarge} from '../../../lib/errors.js'
-import {poll} from '../../../lib/poll.js'
-import {fetchDepth} from '../../state/counts.js'
-import {awaitingRequeues, requeueTimeoutMs} from '../peek.js'
-import type {MoveRequest} from './request.js'
-import {maxSampleSize} from './sample.js'
+import * as messages from '../../../client/api/messages/index.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {ignoreError, TooLarge} from '../../../lib/errors.ts'
+import {poll} from '../../../lib/poll.ts'
+import {fetchDepth} from '../../state/counts.ts'
+import {awaitingRequeues, requeueTimeoutMs} from '../peek.ts'
+import type {MoveRequest} from './request.ts'
+import {maxSampleSize} from './sample.ts'
 
 /**
  * Says why the destination would lose one of the messages, and names the cure.
@@ -21,14 +21,18 @@ export type FindLoss = (peeked: messages.ReceivedMessage[] | undefined) => Promi
 export class Lookahead {
   /** Set once the move has reached a message that the destination would lose. */
   obstacle: string | undefined
+  readonly client: HttpClient
+  readonly request: MoveRequest
+  readonly findLoss: FindLoss
+  checkedCount: number
 
   /** @param checkedCount how many messages, counted from the first of the move, have passed the check */
-  constructor(
-    readonly client: HttpClient,
-    readonly request: MoveRequest,
-    readonly findLoss: FindLoss,
-    public checkedCount: number,
-  ) {}
+  constructor(client: HttpClient, request: MoveRequest, findLoss: FindLoss, checkedCount: number) {
+    this.client = client
+    this.request = request
+    this.findLoss = findLoss
+    this.checkedCount = checkedCount
+  }
 
   /** Returns how many more messages may leave the source. Call it under the claim of the move, while no shovel runs. */
   async countSafe({moved, total}: {moved: number; total: number}): Promise<number> {

@@ -1,27 +1,27 @@
-import * as queues from '../../../client/api/queues/index.js'
-import {assertAvailable} from '../../../client/api/queues/unavailable.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import type {Guard} from '../../../client/http/guards.js'
-import {repeatAfterDelay, untilWritten} from '../../../client/http/revalidation.js'
-import {clock} from '../../../lib/clock.js'
-import {ignoreError, ToolError} from '../../../lib/errors.js'
-import {awaitInOrder} from '../../../lib/parallel.js'
-import {poll} from '../../../lib/poll.js'
-import {pluralize} from '../../../lib/text.js'
-import {QueueUnavailable} from '../../../model/queue_counts.js'
-import type {Io} from '../../../output/io.js'
-import type {Requirements} from '../../preflight.js'
-import {fetchDepth, fetchRejectedCount, type InitialDepths, type QueueDepth} from '../../state/counts.js'
-import {generateMoveName} from '../../temporary.js'
-import {type Backlog, fetchSourceDepth} from './backlog.js'
-import {raiseDeliveryLimit, restoreDeliveryLimit} from './delivery_limit.js'
-import type {DestinationChecks, MoveDestination} from './destination.js'
-import {dataLossError, withRouteCleanup} from './errors.js'
-import type {Lookahead} from './lookahead.js'
-import type {MoveResult, ShovelOutcome, TemporaryRoute} from './route.js'
-import {IdleShovelError, moveChunk} from './shovel.js'
-import {type MoveSource, mayMissAcknowledgements} from './source.js'
-import type {StagingOptions} from './staging_plan.js'
+import * as queues from '../../../client/api/queues/index.ts'
+import {assertAvailable} from '../../../client/api/queues/unavailable.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import type {Guard} from '../../../client/http/guards.ts'
+import {repeatAfterDelay, untilWritten} from '../../../client/http/revalidation.ts'
+import {clock} from '../../../lib/clock.ts'
+import {ignoreError, ToolError} from '../../../lib/errors.ts'
+import {awaitInOrder} from '../../../lib/parallel.ts'
+import {poll} from '../../../lib/poll.ts'
+import {pluralize} from '../../../lib/text.ts'
+import {QueueUnavailable} from '../../../model/queue_counts.ts'
+import type {Io} from '../../../output/io.ts'
+import type {Requirements} from '../../preflight.ts'
+import {fetchDepth, fetchRejectedCount, type InitialDepths, type QueueDepth} from '../../state/counts.ts'
+import {generateMoveName} from '../../temporary.ts'
+import {type Backlog, fetchSourceDepth} from './backlog.ts'
+import {raiseDeliveryLimit, restoreDeliveryLimit} from './delivery_limit.ts'
+import type {DestinationChecks, MoveDestination} from './destination.ts'
+import {dataLossError, withRouteCleanup} from './errors.ts'
+import type {Lookahead} from './lookahead.ts'
+import type {MoveResult, ShovelOutcome, TemporaryRoute} from './route.ts'
+import {IdleShovelError, moveChunk} from './shovel.ts'
+import {type MoveSource, mayMissAcknowledgements} from './source.ts'
+import type {StagingOptions} from './staging_plan.ts'
 
 /** What every move needs: a shovel, and counts that tell when it has finished. */
 export const moveRequirements = {
@@ -130,13 +130,16 @@ class Move {
   #capacity = 0
   /** A shovel that prefetches fewer messages than the one before it has requeued would reorder a quorum queue. */
   #minPrefetchCount: number
+  readonly client: HttpClient
+  readonly io: Io
+  readonly options: MoveOptions
+  readonly initial: InitialDepths
 
-  constructor(
-    readonly client: HttpClient,
-    readonly io: Io,
-    readonly options: MoveOptions,
-    readonly initial: InitialDepths,
-  ) {
+  constructor(client: HttpClient, io: Io, options: MoveOptions, initial: InitialDepths) {
+    this.client = client
+    this.io = io
+    this.options = options
+    this.initial = initial
     this.result = createResult(Math.min(options.total, initial.source.messages))
     if (options.pacer?.isStaged === false) options.pacer.total = this.result.total
     this.shovelName = generateMoveName(options.source)

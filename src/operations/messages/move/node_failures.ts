@@ -1,9 +1,9 @@
-import * as queues from '../../../client/api/queues/index.js'
-import {treatsDownQueuesAsMissing} from '../../../client/api/queues/single.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {type Queue, replicaFields} from '../../../model/queue.js'
-import type {ResourceRef} from '../../state/counts.js'
-import {dataLossError} from './errors.js'
+import * as queues from '../../../client/api/queues/index.ts'
+import {treatsDownQueuesAsMissing} from '../../../client/api/queues/single.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {type Queue, replicaFields} from '../../../model/queue.ts'
+import type {ResourceRef} from '../../state/counts.ts'
+import {dataLossError} from './errors.ts'
 
 /**
  * Before 3.13, a classic queue loses its bindings while its node is down. The broker then confirms a shovel's publishes

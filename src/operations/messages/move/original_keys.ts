@@ -1,9 +1,9 @@
-import type {ShownMessage} from '../../../client/api/messages/index.js'
-import {getProperties} from '../../../client/api/messages/losses.js'
-import {readDeaths} from '../../../model/deaths.js'
-import type {VhostState} from '../../../model/vhost_state.js'
-import type {Origins} from './origins.js'
-import type {Sample} from './sample.js'
+import type {ShownMessage} from '../../../client/api/messages/index.ts'
+import {getProperties} from '../../../client/api/messages/losses.ts'
+import {readDeaths} from '../../../model/deaths.ts'
+import type {VhostState} from '../../../model/vhost_state.ts'
+import type {Origins} from './origins.ts'
+import type {Sample} from './sample.ts'
 
 /** The routing key with which messages return to their origin: a key for all, the key that each has, or `unknown`. */
 export type KeyChoice = {routingKey: string} | 'unchanged' | 'unknown'

@@ -1,6 +1,6 @@
-import type {JsonObject} from '../../../lib/json.js'
-import type {VhostState} from '../../../model/vhost_state.js'
-import {isRmqctlObject} from '../../temporary.js'
+import type {JsonObject} from '../../../lib/json.ts'
+import type {VhostState} from '../../../model/vhost_state.ts'
+import {isRmqctlObject} from '../../temporary.ts'
 
 /**
  * The kinds of header that can name the queue in which a message has failed, most reliable first:

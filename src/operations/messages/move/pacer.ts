@@ -1,14 +1,14 @@
-import type {HttpClient} from '../../../client/http/client.js'
-import {clock} from '../../../lib/clock.js'
-import {ToolError} from '../../../lib/errors.js'
-import {formatApproximateDuration, formatCount, formatQuantity} from '../../../lib/numbers.js'
-import {describeRetryDelay} from '../../../model/retention.js'
-import {describeRisk} from '../../../model/risks/risk.js'
-import {findLocalShovelObstacle, hasAmqp10Clients} from '../../state/amqp10.js'
-import type {HeaderFilter} from './header_filter.js'
-import type {TemporaryRoute} from './route.js'
-import {maxSampleSize, type Sampler} from './sample.js'
-import {type MoveSource, mayMissAcknowledgements} from './source.js'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {clock} from '../../../lib/clock.ts'
+import {ToolError} from '../../../lib/errors.ts'
+import {formatApproximateDuration, formatCount, formatQuantity} from '../../../lib/numbers.ts'
+import {describeRetryDelay} from '../../../model/retention.ts'
+import {describeRisk} from '../../../model/risks/risk.ts'
+import {findLocalShovelObstacle, hasAmqp10Clients} from '../../state/amqp10.ts'
+import type {HeaderFilter} from './header_filter.ts'
+import type {TemporaryRoute} from './route.ts'
+import {maxSampleSize, type Sampler} from './sample.ts'
+import {type MoveSource, mayMissAcknowledgements} from './source.ts'
 
 /** The size of a paced chunk, which is 0 after an interruption, and the prefetch count that keeps the order. */
 export interface PacedChunk {
@@ -38,12 +38,16 @@ export class Pacer {
   /** The number of redelivered messages at the head of the queue, before the first chunk and now. */
   readonly #redelivered = {initial: 0, current: 0}
 
+  readonly rate: number
+  readonly signal: AbortSignal
+  readonly isStaged: boolean
+
   /** @param isStaged whether one shovel stages all messages, and only their deliveries are paced */
-  constructor(
-    readonly rate: number,
-    readonly signal: AbortSignal,
-    readonly isStaged = false,
-  ) {}
+  constructor(rate: number, signal: AbortSignal, isStaged = false) {
+    this.rate = rate
+    this.signal = signal
+    this.isStaged = isStaged
+  }
 
   /**
    * Prepares to keep the order of the redelivered messages in a quorum source, unless they are too many or have too few

@@ -1,6 +1,6 @@
-import type {Backlog} from './backlog.js'
-import type {MoveSource} from './source.js'
-import type {StagingOptions} from './staging_plan.js'
+import type {Backlog} from './backlog.ts'
+import type {MoveSource} from './source.ts'
+import type {StagingOptions} from './staging_plan.ts'
 
 /** The messages that `move_messages` is to move. */
 export interface MoveRequest extends StagingOptions {

@@ -1,29 +1,29 @@
-import type {ReceivedMessage} from '../../../client/api/messages/index.js'
-import {getProperties} from '../../../client/api/messages/losses.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {DryRunEnd} from '../../../client/http/guards.js'
-import {ignoreError} from '../../../lib/errors.js'
-import {mapConcurrently} from '../../../lib/parallel.js'
-import {isAvailable, QueueUnavailable} from '../../../model/queue_counts.js'
-import {findArrivalRisks} from '../../../model/risks/arrivals.js'
-import {isExempt} from '../../../model/risks/exemptions.js'
-import {describeRisk, type Risk} from '../../../model/risks/risk.js'
-import {unknownVolume, type VhostState} from '../../../model/vhost_state.js'
-import type {Context} from '../../../output/context.js'
-import {loadVhost} from '../../state/load.js'
-import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.js'
-import {checkDeliveries, listPermissionWarnings, planDeliveries} from '../lasting_exchange.js'
-import type {DestinationChecks} from './destination.js'
-import {dataLossError, withRouteCleanup} from './errors.js'
-import {type HeaderFilter, selectMessages, smallestSelection} from './header_filter.js'
-import {createResult, type MoveOptions, moveMessages} from './move.js'
-import {assertSurvivesNodeFailure} from './node_failures.js'
-import {chooseKey, type KeyChoice} from './original_keys.js'
-import {Origins} from './origins.js'
-import {RequeueRoute} from './requeue_route.js'
-import type {MoveResult} from './route.js'
-import type {Sample} from './sample.js'
-import type {MoveSource} from './source.js'
+import type {ReceivedMessage} from '../../../client/api/messages/index.ts'
+import {getProperties} from '../../../client/api/messages/losses.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {DryRunEnd} from '../../../client/http/guards.ts'
+import {ignoreError} from '../../../lib/errors.ts'
+import {mapConcurrently} from '../../../lib/parallel.ts'
+import {isAvailable, QueueUnavailable} from '../../../model/queue_counts.ts'
+import {findArrivalRisks} from '../../../model/risks/arrivals.ts'
+import {isExempt} from '../../../model/risks/exemptions.ts'
+import {describeRisk, type Risk} from '../../../model/risks/risk.ts'
+import {unknownVolume, type VhostState} from '../../../model/vhost_state.ts'
+import type {Context} from '../../../output/context.ts'
+import {loadVhost} from '../../state/load.ts'
+import {fetchMinCapacity, measureArrivalRisks} from '../../state/risks.ts'
+import {checkDeliveries, listPermissionWarnings, planDeliveries} from '../lasting_exchange.ts'
+import type {DestinationChecks} from './destination.ts'
+import {dataLossError, withRouteCleanup} from './errors.ts'
+import {type HeaderFilter, selectMessages, smallestSelection} from './header_filter.ts'
+import {createResult, type MoveOptions, moveMessages} from './move.ts'
+import {assertSurvivesNodeFailure} from './node_failures.ts'
+import {chooseKey, type KeyChoice} from './original_keys.ts'
+import {Origins} from './origins.ts'
+import {RequeueRoute} from './requeue_route.ts'
+import type {MoveResult} from './route.ts'
+import type {Sample} from './sample.ts'
+import type {MoveSource} from './source.ts'
 
 /** The origins to which messages return only if the user confirms them, by the reason. */
 export interface Doubts {
@@ -100,12 +100,14 @@ class Requeue {
   readonly #unconfirmed: Doubts = {untrusted: [], rekeyed: []}
   /** Has only the messages that --header selects. */
   #sample: Sample | undefined
+  readonly client: HttpClient
+  readonly context: Context
+  readonly options: RequeueOptions
 
-  constructor(
-    readonly client: HttpClient,
-    readonly context: Context,
-    readonly options: RequeueOptions,
-  ) {
+  constructor(client: HttpClient, context: Context, options: RequeueOptions) {
+    this.client = client
+    this.context = context
+    this.options = options
     this.#origins = new Origins(options.state, options.source.name)
   }
 

@@ -1,12 +1,12 @@
-import type {HttpClient} from '../../../client/http/client.js'
-import {ToolError} from '../../../lib/errors.js'
-import {pluralize, selectPlural} from '../../../lib/text.js'
-import {describeMessages} from '../../../model/queue_counts.js'
-import {fetchCountIfKnown, type ResourceRef} from '../../state/counts.js'
-import {type Backlog, describeMissed} from './backlog.js'
-import type {Cancellation} from './cancellation.js'
-import {findUnknownHeader, type HeaderFilter} from './header_filter.js'
-import type {MoveResult} from './route.js'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {ToolError} from '../../../lib/errors.ts'
+import {pluralize, selectPlural} from '../../../lib/text.ts'
+import {describeMessages} from '../../../model/queue_counts.ts'
+import {fetchCountIfKnown, type ResourceRef} from '../../state/counts.ts'
+import {type Backlog, describeMissed} from './backlog.ts'
+import type {Cancellation} from './cancellation.ts'
+import {findUnknownHeader, type HeaderFilter} from './header_filter.ts'
+import type {MoveResult} from './route.ts'
 
 interface MoveReport {
   result: MoveResult

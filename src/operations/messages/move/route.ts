@@ -1,16 +1,16 @@
-import * as bindings from '../../../client/api/bindings/index.js'
-import * as exchanges from '../../../client/api/exchanges/index.js'
-import * as queues from '../../../client/api/queues/index.js'
-import {ignoreNotFound} from '../../../client/broker_errors.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {DryRunEnd} from '../../../client/http/guards.js'
-import {ignoreError, ToolError} from '../../../lib/errors.js'
-import type {JsonObject} from '../../../lib/json.js'
-import {awaitAll, awaitInOrder, mapConcurrently} from '../../../lib/parallel.js'
-import type {ResourceRef} from '../../state/counts.js'
-import {generateMoveName, isAbandoned, isTemporary, movePrefix, toMoveNamePattern} from '../../temporary.js'
-import {declareLastingExchange} from '../lasting_exchange.js'
-import {CompetingMoveError} from './errors.js'
+import * as bindings from '../../../client/api/bindings/index.ts'
+import * as exchanges from '../../../client/api/exchanges/index.ts'
+import * as queues from '../../../client/api/queues/index.ts'
+import {ignoreNotFound} from '../../../client/broker_errors.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {DryRunEnd} from '../../../client/http/guards.ts'
+import {ignoreError, ToolError} from '../../../lib/errors.ts'
+import type {JsonObject} from '../../../lib/json.ts'
+import {awaitAll, awaitInOrder, mapConcurrently} from '../../../lib/parallel.ts'
+import type {ResourceRef} from '../../state/counts.ts'
+import {generateMoveName, isAbandoned, isTemporary, movePrefix, toMoveNamePattern} from '../../temporary.ts'
+import {declareLastingExchange} from '../lasting_exchange.ts'
+import {CompetingMoveError} from './errors.ts'
 
 export interface ShovelOutcome {
   /** Whether the shovel was deleted because the source had fewer messages than it was to move. */
@@ -63,17 +63,14 @@ export class TemporaryRoute {
   readonly #client: HttpClient
   readonly #source: ResourceRef
   readonly #hasGeneratedName: boolean
+  readonly vhost: string
 
   /**
    * @param name the name prefix of the temporary objects. A caller that passes it must clean up after killed commands
    *   itself. By default, the route generates one, and deletes abandoned `rmqctl-move-*` exchanges.
    */
-  constructor(
-    client: HttpClient,
-    source: ResourceRef,
-    readonly vhost: string,
-    name?: string,
-  ) {
+  constructor(client: HttpClient, source: ResourceRef, vhost: string, name?: string) {
+    this.vhost = vhost
     this.#client = client
     this.#source = source
     this.#hasGeneratedName = name === undefined

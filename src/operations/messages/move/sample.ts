@@ -1,16 +1,16 @@
-import * as messages from '../../../client/api/messages/index.js'
-import {assertPermitted} from '../../../client/api/permissions/prediction.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {DryRunEnd} from '../../../client/http/guards.js'
-import {toNeed} from '../../../client/http/needs.js'
-import {HttpError, TooLarge, ToolError} from '../../../lib/errors.js'
-import {pluralize} from '../../../lib/text.js'
-import type {Context} from '../../../output/context.js'
-import {countSpareRequeues, createOrderRefusal, describeDisorder, OrderedPeek} from '../ordered_peek.js'
-import {awaitingRequeues, mayBeInherited, type Peek, type PeekPlan, planPeek, withPeeks} from '../peek.js'
-import {readAlone} from './claim.js'
-import {dataLossError} from './errors.js'
-import type {MoveSource} from './source.js'
+import * as messages from '../../../client/api/messages/index.ts'
+import {assertPermitted} from '../../../client/api/permissions/prediction.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {DryRunEnd} from '../../../client/http/guards.ts'
+import {toNeed} from '../../../client/http/needs.ts'
+import {HttpError, TooLarge, ToolError} from '../../../lib/errors.ts'
+import {pluralize} from '../../../lib/text.ts'
+import type {Context} from '../../../output/context.ts'
+import {countSpareRequeues, createOrderRefusal, describeDisorder, OrderedPeek} from '../ordered_peek.ts'
+import {awaitingRequeues, mayBeInherited, type Peek, type PeekPlan, planPeek, withPeeks} from '../peek.ts'
+import {readAlone} from './claim.ts'
+import {dataLossError} from './errors.ts'
+import type {MoveSource} from './source.ts'
 
 /** The first messages of a move, with truncated payloads. */
 export interface Sample {
@@ -51,14 +51,18 @@ export class Sampler {
   #isDryRun = false
   #sampling: Promise<messages.ReceivedMessage[] | undefined> | undefined
   #peek: OrderedPeek | undefined
+  readonly client: HttpClient
+  readonly context: Context
+  readonly source: MoveSource
+  readonly wanted: number
 
   /** @param wanted the number of messages to move; `Infinity` for all */
-  constructor(
-    readonly client: HttpClient,
-    readonly context: Context,
-    readonly source: MoveSource,
-    readonly wanted: number,
-  ) {}
+  constructor(client: HttpClient, context: Context, source: MoveSource, wanted: number) {
+    this.client = client
+    this.context = context
+    this.source = source
+    this.wanted = wanted
+  }
 
   /**
    * How many messages the first shovel must prefetch to keep the order of a quorum queue, which puts those that it gets back

@@ -1,15 +1,15 @@
-import * as shovels from '../../../client/api/shovels.js'
-import {clusterSupports} from '../../../client/api/versions.js'
-import {ignoreNotFound} from '../../../client/broker_errors.js'
-import {cachePerClient} from '../../../client/http/cache.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {clock} from '../../../lib/clock.js'
-import {HttpError, ignoreError, isTransient, LoginRefused, ToolError, UnknownOutcome} from '../../../lib/errors.js'
-import {isDefined, poll} from '../../../lib/poll.js'
-import {fetchDepth, type QueueDepth, type ResourceRef} from '../../state/counts.js'
-import {MoveInProgressError} from './errors.js'
-import type {ShovelOutcome} from './route.js'
-import {type ChunkDefinition, planShovel, toShovelDefinition} from './shovel_definition.js'
+import * as shovels from '../../../client/api/shovels.ts'
+import {clusterSupports} from '../../../client/api/versions.ts'
+import {ignoreNotFound} from '../../../client/broker_errors.ts'
+import {cachePerClient} from '../../../client/http/cache.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {clock} from '../../../lib/clock.ts'
+import {HttpError, ignoreError, isTransient, LoginRefused, ToolError, UnknownOutcome} from '../../../lib/errors.ts'
+import {isDefined, poll} from '../../../lib/poll.ts'
+import {fetchDepth, type QueueDepth, type ResourceRef} from '../../state/counts.ts'
+import {MoveInProgressError} from './errors.ts'
+import type {ShovelOutcome} from './route.ts'
+import {type ChunkDefinition, planShovel, toShovelDefinition} from './shovel_definition.ts'
 
 /** Thrown after deleting a shovel that removed no ready message. It may still have published copies of some. */
 export class IdleShovelError extends ToolError {}
@@ -141,12 +141,14 @@ class ShovelMonitor {
   #outage: {since: number; summary: string} | undefined
   /** Until when to wait for a shovel that the broker may still be creating. `undefined` once it is known to have existed. */
   #expectedUntil: number | undefined
+  readonly client: HttpClient
+  readonly shovel: ResourceRef
+  readonly chunk: WatchedChunk
 
-  constructor(
-    readonly client: HttpClient,
-    readonly shovel: ResourceRef,
-    readonly chunk: WatchedChunk,
-  ) {
+  constructor(client: HttpClient, shovel: ResourceRef, chunk: WatchedChunk) {
+    this.client = client
+    this.shovel = shovel
+    this.chunk = chunk
     this.#lastDepth = chunk.initialDepth
     if (chunk.mayAppearLate) {
       this.#expectedUntil = clock.now() + lateShovelTimeoutMs

@@ -1,10 +1,10 @@
-import * as session from '../../../client/api/session/index.js'
-import * as shovels from '../../../client/api/shovels.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {omitFields} from '../../../lib/json.js'
-import {findLocalShovelObstacle, hasAmqp10Clients} from '../../state/amqp10.js'
-import {fetchMovableCount, type QueueDepth, type ResourceRef} from '../../state/counts.js'
-import type {TemporaryRoute} from './route.js'
+import * as session from '../../../client/api/session/index.ts'
+import * as shovels from '../../../client/api/shovels.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {omitFields} from '../../../lib/json.ts'
+import {findLocalShovelObstacle, hasAmqp10Clients} from '../../state/amqp10.ts'
+import {fetchMovableCount, type QueueDepth, type ResourceRef} from '../../state/counts.ts'
+import type {TemporaryRoute} from './route.ts'
 
 /** What one shovel is to move. */
 export interface ChunkDefinition {

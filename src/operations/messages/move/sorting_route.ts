@@ -1,16 +1,16 @@
-import * as policies from '../../../client/api/policies/index.js'
-import * as queues from '../../../client/api/queues/index.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {clock, sleepUntil} from '../../../lib/clock.js'
-import {awaitAll, awaitInOrder, mapConcurrently} from '../../../lib/parallel.js'
-import {canCheckPermissions, preflight} from '../../preflight.js'
-import {newQuorumQueueDelayMs, type ResourceRef} from '../../state/counts.js'
-import {assertMayDeliver, chooseLastingExchange, planDeliveries} from '../lasting_exchange.js'
-import {type HeaderFilter, listCombinations, toMatchArguments} from './header_filter.js'
-import {assertSurvivesNodeFailure} from './node_failures.js'
-import type {Pacer} from './pacer.js'
-import {type BindingDestination, TemporaryRoute} from './route.js'
-import {planStagingQueues, type QueueNeeds, type StagingOptions, toStagingPolicy} from './staging_plan.js'
+import * as policies from '../../../client/api/policies/index.ts'
+import * as queues from '../../../client/api/queues/index.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {clock, sleepUntil} from '../../../lib/clock.ts'
+import {awaitAll, awaitInOrder, mapConcurrently} from '../../../lib/parallel.ts'
+import {canCheckPermissions, preflight} from '../../preflight.ts'
+import {newQuorumQueueDelayMs, type ResourceRef} from '../../state/counts.ts'
+import {assertMayDeliver, chooseLastingExchange, planDeliveries} from '../lasting_exchange.ts'
+import {type HeaderFilter, listCombinations, toMatchArguments} from './header_filter.ts'
+import {assertSurvivesNodeFailure} from './node_failures.ts'
+import type {Pacer} from './pacer.ts'
+import {type BindingDestination, TemporaryRoute} from './route.ts'
+import {planStagingQueues, type QueueNeeds, type StagingOptions, toStagingPolicy} from './staging_plan.ts'
 import {
   type Staging,
   type StagingQueue,
@@ -18,7 +18,7 @@ import {
   type TransferTarget,
   toQueueTarget,
   toStagingPrefix,
-} from './staging_queues.js'
+} from './staging_queues.ts'
 
 /** `unselected` messages do not match --header. `unmatched` messages have no origin to be requeued to. */
 export type ReturnReason = 'unselected' | 'unmatched'

@@ -1,23 +1,23 @@
-import * as consumers from '../../../client/api/consumers.js'
-import * as queues from '../../../client/api/queues/index.js'
-import {assertAvailable} from '../../../client/api/queues/unavailable.js'
-import * as session from '../../../client/api/session/index.js'
-import {hasStatistics} from '../../../client/api/statistics.js'
-import {countNodes} from '../../../client/api/versions.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {ToolError} from '../../../lib/errors.js'
-import {awaitInOrder, prefetch} from '../../../lib/parallel.js'
-import type {Queue} from '../../../model/queue.js'
-import {describeRisk} from '../../../model/risks/risk.js'
-import type {ResourceRef} from '../../state/counts.js'
+import * as consumers from '../../../client/api/consumers.ts'
+import * as queues from '../../../client/api/queues/index.ts'
+import {assertAvailable} from '../../../client/api/queues/unavailable.ts'
+import * as session from '../../../client/api/session/index.ts'
+import {hasStatistics} from '../../../client/api/statistics.ts'
+import {countNodes} from '../../../client/api/versions.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {ToolError} from '../../../lib/errors.ts'
+import {awaitInOrder, prefetch} from '../../../lib/parallel.ts'
+import type {Queue} from '../../../model/queue.ts'
+import {describeRisk} from '../../../model/risks/risk.ts'
+import type {ResourceRef} from '../../state/counts.ts'
 import {
   type DeliveryLimitPlan,
   describeDeadLettering,
   fetchDeadLetterQueues,
   planDeliveryLimit,
   type SourceQueue,
-} from './delivery_limit.js'
-import {dataLossError} from './errors.js'
+} from './delivery_limit.ts'
+import {dataLossError} from './errors.ts'
 
 const fields = ['name', 'type', 'auto_delete', 'arguments']
 

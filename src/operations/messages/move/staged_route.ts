@@ -1,17 +1,17 @@
-import * as queues from '../../../client/api/queues/index.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {repeatAfterDelay, runCheck} from '../../../client/http/revalidation.js'
-import {clock, sleepUntil} from '../../../lib/clock.js'
-import {ignoreError, ToolError} from '../../../lib/errors.js'
-import {awaitAll, awaitInOrder, mapConcurrently, prefetch} from '../../../lib/parallel.js'
-import {pluralize} from '../../../lib/text.js'
-import type {ResourceRef} from '../../state/counts.js'
-import {assertMayDeliver} from '../lasting_exchange.js'
-import {MoveInProgressError} from './errors.js'
-import type {Pacer} from './pacer.js'
-import type {MoveResult, ShovelOutcome} from './route.js'
-import {type Lane, type Layout, type ReturnReason, SortingRoute} from './sorting_route.js'
-import type {StagingOptions} from './staging_plan.js'
+import * as queues from '../../../client/api/queues/index.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {repeatAfterDelay, runCheck} from '../../../client/http/revalidation.ts'
+import {clock, sleepUntil} from '../../../lib/clock.ts'
+import {ignoreError, ToolError} from '../../../lib/errors.ts'
+import {awaitAll, awaitInOrder, mapConcurrently, prefetch} from '../../../lib/parallel.ts'
+import {pluralize} from '../../../lib/text.ts'
+import type {ResourceRef} from '../../state/counts.ts'
+import {assertMayDeliver} from '../lasting_exchange.ts'
+import {MoveInProgressError} from './errors.ts'
+import type {Pacer} from './pacer.ts'
+import type {MoveResult, ShovelOutcome} from './route.ts'
+import {type Lane, type Layout, type ReturnReason, SortingRoute} from './sorting_route.ts'
+import type {StagingOptions} from './staging_plan.ts'
 import {
   assertKept,
   assertNoneWithheld,
@@ -26,7 +26,7 @@ import {
   type TransferTarget,
   transferStaged,
   WouldLoseMessages,
-} from './staging_queues.js'
+} from './staging_queues.ts'
 
 /**
  * A route that moves messages in two hops. One shovel publishes them to the exchanges of a `SortingRoute`. Another

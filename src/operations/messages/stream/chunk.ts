@@ -1,11 +1,11 @@
-import type {StreamMessage} from '../../../client/api/messages/index.js'
-import * as shovels from '../../../client/api/shovels.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {clock} from '../../../lib/clock.js'
-import {ignoreError, ToolError} from '../../../lib/errors.js'
-import type {Shutdown} from '../../../output/signals.js'
-import type {ResourceRef} from '../../state/counts.js'
-import {type Position, StreamCopy} from './copy.js'
+import type {StreamMessage} from '../../../client/api/messages/index.ts'
+import * as shovels from '../../../client/api/shovels.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {clock} from '../../../lib/clock.ts'
+import {ignoreError, ToolError} from '../../../lib/errors.ts'
+import type {Shutdown} from '../../../output/signals.ts'
+import type {ResourceRef} from '../../state/counts.ts'
+import {type Position, StreamCopy} from './copy.ts'
 
 export interface StreamSource {
   client: HttpClient
@@ -97,11 +97,13 @@ class ShovelWatch {
   isSilent = false
   #arrivedAt = clock.now()
   #runningSince: number | undefined
+  readonly source: StreamSource
+  readonly name: string
 
-  constructor(
-    readonly source: StreamSource,
-    readonly name: string,
-  ) {}
+  constructor(source: StreamSource, name: string) {
+    this.source = source
+    this.name = name
+  }
 
   recordArrival(): void {
     this.#arrivedAt = clock.now()

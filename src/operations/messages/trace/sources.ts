@@ -1,11 +1,11 @@
-import * as bindings from '../../../client/api/bindings/index.js'
-import * as channels from '../../../client/api/channels.js'
-import * as exchanges from '../../../client/api/exchanges/index.js'
-import {listInVhost} from '../../../client/api/policies/index.js'
-import * as queues from '../../../client/api/queues/index.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {ignoreError, ToolError} from '../../../lib/errors.js'
-import {Routing} from '../../../model/routing.js'
+import * as bindings from '../../../client/api/bindings/index.ts'
+import * as channels from '../../../client/api/channels.ts'
+import * as exchanges from '../../../client/api/exchanges/index.ts'
+import {listInVhost} from '../../../client/api/policies/index.ts'
+import * as queues from '../../../client/api/queues/index.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {ignoreError, ToolError} from '../../../lib/errors.ts'
+import {Routing} from '../../../model/routing.ts'
 
 /** The exchange and routing keys that a tap queue is bound with to receive copies of messages. */
 export interface TraceSource {

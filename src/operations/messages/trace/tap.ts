@@ -1,16 +1,16 @@
 import {randomUUID} from 'node:crypto'
-import * as bindings from '../../../client/api/bindings/index.js'
-import {listNamedVhosts} from '../../../client/api/lookup.js'
-import * as messages from '../../../client/api/messages/index.js'
-import * as queues from '../../../client/api/queues/index.js'
-import * as vhosts from '../../../client/api/vhosts/index.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {clock} from '../../../lib/clock.js'
-import {ToolError} from '../../../lib/errors.js'
-import type {JsonObject} from '../../../lib/json.js'
-import {createWithoutImport, importTopicBindings} from '../../state/topic_bindings.js'
-import {tapPrefix} from '../../temporary.js'
-import type {TraceSource} from './sources.js'
+import * as bindings from '../../../client/api/bindings/index.ts'
+import {listNamedVhosts} from '../../../client/api/lookup.ts'
+import * as messages from '../../../client/api/messages/index.ts'
+import * as queues from '../../../client/api/queues/index.ts'
+import * as vhosts from '../../../client/api/vhosts/index.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {clock} from '../../../lib/clock.ts'
+import {ToolError} from '../../../lib/errors.ts'
+import type {JsonObject} from '../../../lib/json.ts'
+import {createWithoutImport, importTopicBindings} from '../../state/topic_bindings.ts'
+import {tapPrefix} from '../../temporary.ts'
+import type {TraceSource} from './sources.ts'
 
 /** The length limit of a tap, beyond which it drops the oldest copies. */
 const maxLength = 10_000
@@ -20,12 +20,10 @@ const expiryMs = 60_000
 export class TapQueue {
   readonly name: string
   readonly #client: HttpClient
+  readonly vhost: string
 
-  constructor(
-    client: HttpClient,
-    readonly vhost: string,
-    prefix: string,
-  ) {
+  constructor(client: HttpClient, vhost: string, prefix: string) {
+    this.vhost = vhost
     this.#client = client
     this.name = `${prefix}${randomUUID()}`
   }

@@ -1,7 +1,7 @@
-import type {ReceivedMessage} from '../../../client/api/messages/index.js'
-import {getProperties} from '../../../client/api/messages/losses.js'
-import type {Json, JsonObject} from '../../../lib/json.js'
-import {pluralize} from '../../../lib/text.js'
+import type {ReceivedMessage} from '../../../client/api/messages/index.ts'
+import {getProperties} from '../../../client/api/messages/losses.ts'
+import type {Json, JsonObject} from '../../../lib/json.ts'
+import {pluralize} from '../../../lib/text.ts'
 
 /** A publish or a delivery, as `trace_tail` prints it. */
 export interface TraceEvent {

@@ -1,12 +1,12 @@
-import {assertAvailable} from '../../../client/api/queues/unavailable.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {type JsonObject, omitFields, omitUndefined, toCanonicalJson} from '../../../lib/json.js'
-import type {QueueDefinition} from '../../../model/behaviour/settings.js'
-import type {Queue} from '../../../model/queue.js'
-import type {Retention} from '../../../model/retention.js'
-import {temporaryObjectName} from '../../temporary.js'
-import {createRedeclaredError} from '../errors.js'
-import type {ReplacementItem, ResourceDefinition} from '../item.js'
+import {assertAvailable} from '../../../client/api/queues/unavailable.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {type JsonObject, omitFields, omitUndefined, toCanonicalJson} from '../../../lib/json.ts'
+import type {QueueDefinition} from '../../../model/behaviour/settings.ts'
+import type {Queue} from '../../../model/queue.ts'
+import type {Retention} from '../../../model/retention.ts'
+import {temporaryObjectName} from '../../temporary.ts'
+import {createRedeclaredError} from '../errors.ts'
+import type {ReplacementItem, ResourceDefinition} from '../item.ts'
 
 type ItemWithQueue = {item: ReplacementItem; queue?: Queue | undefined}
 

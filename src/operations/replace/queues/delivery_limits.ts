@@ -1,17 +1,17 @@
-import * as policies from '../../../client/api/policies/index.js'
-import {fetchPolicyRules} from '../../../client/api/policies/rules.js'
-import * as queues from '../../../client/api/queues/index.js'
-import {groupValues} from '../../../lib/collections.js'
-import {ToolError} from '../../../lib/errors.js'
-import {toCanonicalJson} from '../../../lib/json.js'
-import {awaitInOrder, consumeConcurrently} from '../../../lib/parallel.js'
-import {joinPatterns} from '../../../model/byte_pattern.js'
-import {type PolicyRules, resolvePossiblePolicies} from '../../../model/effective_policy.js'
-import type {NamedPolicy} from '../../../model/policy.js'
-import type {Queue} from '../../../model/queue.js'
-import {Retention} from '../../../model/retention.js'
-import {describeRisk} from '../../../model/risks/risk.js'
-import {computeChecksum} from '../../checksums.js'
+import * as policies from '../../../client/api/policies/index.ts'
+import {fetchPolicyRules} from '../../../client/api/policies/rules.ts'
+import * as queues from '../../../client/api/queues/index.ts'
+import {groupValues} from '../../../lib/collections.ts'
+import {ToolError} from '../../../lib/errors.ts'
+import {toCanonicalJson} from '../../../lib/json.ts'
+import {awaitInOrder, consumeConcurrently} from '../../../lib/parallel.ts'
+import {joinPatterns} from '../../../model/byte_pattern.ts'
+import {type PolicyRules, resolvePossiblePolicies} from '../../../model/effective_policy.ts'
+import type {NamedPolicy} from '../../../model/policy.ts'
+import type {Queue} from '../../../model/queue.ts'
+import {Retention} from '../../../model/retention.ts'
+import {describeRisk} from '../../../model/risks/risk.ts'
+import {computeChecksum} from '../../checksums.ts'
 import {
   type DeliveryLimitPlan,
   describeDeadLettering,
@@ -19,12 +19,12 @@ import {
   suspendRetryDelay,
   toDeliveryLimitPlan,
   toRiskyPlan,
-} from '../../messages/move/delivery_limit.js'
-import {fetchCountIfKnown} from '../../state/counts.js'
-import {temporaryObjectName} from '../../temporary.js'
-import type {ItemRef} from '../item.js'
-import type {ReplacementRun} from '../run.js'
-import {comparedFields, temporaryDeliveryLimit} from './definition.js'
+} from '../../messages/move/delivery_limit.ts'
+import {fetchCountIfKnown} from '../../state/counts.ts'
+import {temporaryObjectName} from '../../temporary.ts'
+import type {ItemRef} from '../item.ts'
+import type {ReplacementRun} from '../run.ts'
+import {comparedFields, temporaryDeliveryLimit} from './definition.ts'
 
 // Closing a consumer's connection requeues messages, and so does a shovel that fails. An old quorum queue would drop
 // those that are at its delivery limit.

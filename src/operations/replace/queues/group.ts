@@ -1,22 +1,22 @@
-import * as limits from '../../../client/api/limits.js'
-import * as overview from '../../../client/api/overview.js'
-import * as queues from '../../../client/api/queues/index.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import {clock} from '../../../lib/clock.js'
-import {groupValues} from '../../../lib/collections.js'
-import {HttpError, ignoreStatus, ToolError} from '../../../lib/errors.js'
-import {concurrency, consumeConcurrently} from '../../../lib/parallel.js'
-import type {Queue} from '../../../model/queue.js'
-import {totalFields} from '../../../model/queue_counts.js'
-import type {ResourceRef} from '../../state/counts.js'
-import {newQuorumQueueDelayMs, quorumRefreshMs} from '../../state/counts.js'
-import {type PendingRequest, probeTimeout, removeOrphanedQueue} from '../../state/orphaned_queue.js'
-import {temporaryObjectName} from '../../temporary.js'
-import {LeaseLostError} from '../errors.js'
-import type {ReplacementItem} from '../item.js'
-import {minGroupSize} from '../requirements.js'
-import type {ReplacementRun} from '../run.js'
-import type {ShovelScheduler} from './shovel_scheduler.js'
+import * as limits from '../../../client/api/limits.ts'
+import * as overview from '../../../client/api/overview.ts'
+import * as queues from '../../../client/api/queues/index.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {clock} from '../../../lib/clock.ts'
+import {groupValues} from '../../../lib/collections.ts'
+import {HttpError, ignoreStatus, ToolError} from '../../../lib/errors.ts'
+import {concurrency, consumeConcurrently} from '../../../lib/parallel.ts'
+import type {Queue} from '../../../model/queue.ts'
+import {totalFields} from '../../../model/queue_counts.ts'
+import type {ResourceRef} from '../../state/counts.ts'
+import {newQuorumQueueDelayMs, quorumRefreshMs} from '../../state/counts.ts'
+import {type PendingRequest, probeTimeout, removeOrphanedQueue} from '../../state/orphaned_queue.ts'
+import {temporaryObjectName} from '../../temporary.ts'
+import {LeaseLostError} from '../errors.ts'
+import type {ReplacementItem} from '../item.ts'
+import {minGroupSize} from '../requirements.ts'
+import type {ReplacementRun} from '../run.ts'
+import type {ShovelScheduler} from './shovel_scheduler.ts'
 
 /** The in-memory state of one queue's replacement. A resuming command derives it from the queues on the broker. */
 export interface QueueReplacement {
@@ -78,11 +78,10 @@ export class QueueGroup {
   onStepDone: (replacement: QueueReplacement) => void = () => {}
   readonly #replacements: readonly QueueReplacement[]
   #listing: {queues: Promise<Queue[]>; expiresAt: number} | undefined
+  readonly context: GroupContext
 
-  constructor(
-    readonly context: GroupContext,
-    replacements: readonly QueueReplacement[],
-  ) {
+  constructor(context: GroupContext, replacements: readonly QueueReplacement[]) {
+    this.context = context
     this.#replacements = replacements
     this.client = context.run.client
     this.vhost = context.run.journal.vhost

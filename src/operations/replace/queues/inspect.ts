@@ -1,11 +1,11 @@
-import * as exchanges from '../../../client/api/exchanges/index.js'
-import * as queues from '../../../client/api/queues/index.js'
-import {ignoreNotFound} from '../../../client/broker_errors.js'
-import {clock} from '../../../lib/clock.js'
-import type {Queue} from '../../../model/queue.js'
-import {type PendingRequest, removeOrphanedQueue} from '../../state/orphaned_queue.js'
-import {comparedFields, isReplaced} from './definition.js'
-import type {QueueGroup, QueueReplacement} from './group.js'
+import * as exchanges from '../../../client/api/exchanges/index.ts'
+import * as queues from '../../../client/api/queues/index.ts'
+import {ignoreNotFound} from '../../../client/broker_errors.ts'
+import {clock} from '../../../lib/clock.ts'
+import type {Queue} from '../../../model/queue.ts'
+import {type PendingRequest, removeOrphanedQueue} from '../../state/orphaned_queue.ts'
+import {comparedFields, isReplaced} from './definition.ts'
+import type {QueueGroup, QueueReplacement} from './group.ts'
 
 /** Lists the queues of the virtual host, and records whether each member's queue and temporary queue exist. */
 export async function refreshQueues(group: QueueGroup): Promise<Map<string, Queue>> {

@@ -1,8 +1,8 @@
-import * as nodes from '../../../client/api/nodes/index.js'
-import * as queues from '../../../client/api/queues/index.js'
-import type {HttpClient} from '../../../client/http/client.js'
-import type {JsonObject} from '../../../lib/json.js'
-import type {ResourceRef} from '../../state/counts.js'
+import * as nodes from '../../../client/api/nodes/index.ts'
+import * as queues from '../../../client/api/queues/index.ts'
+import type {HttpClient} from '../../../client/http/client.ts'
+import type {JsonObject} from '../../../lib/json.ts'
+import type {ResourceRef} from '../../state/counts.ts'
 
 // A node that is down keeps its replica of a deleted quorum queue. When it returns, that replica joins a new queue of the
 // same name with the old Raft log, and loses messages (seen on 4.2.5).

@@ -1,13 +1,13 @@
-import type {Guard} from '../../../client/http/guards.js'
-import {untilWritten} from '../../../client/http/revalidation.js'
-import {prefetch} from '../../../lib/parallel.js'
-import {listLastingNames} from '../../../model/lasting_exchanges.js'
-import {withRouteCleanup} from '../../messages/move/errors.js'
-import {TemporaryRoute} from '../../messages/move/route.js'
-import {hasAmqp10Clients} from '../../state/amqp10.js'
-import {fetchDepth} from '../../state/counts.js'
-import {moveBindings} from '../bindings.js'
-import type {QueueGroup, QueueReplacement} from './group.js'
+import type {Guard} from '../../../client/http/guards.ts'
+import {untilWritten} from '../../../client/http/revalidation.ts'
+import {prefetch} from '../../../lib/parallel.ts'
+import {listLastingNames} from '../../../model/lasting_exchanges.ts'
+import {withRouteCleanup} from '../../messages/move/errors.ts'
+import {TemporaryRoute} from '../../messages/move/route.ts'
+import {hasAmqp10Clients} from '../../state/amqp10.ts'
+import {fetchDepth} from '../../state/counts.ts'
+import {moveBindings} from '../bindings.ts'
+import type {QueueGroup, QueueReplacement} from './group.ts'
 
 /**
  * Moves the current messages of a queue to its temporary queue (`out`), or the reverse (`back`).

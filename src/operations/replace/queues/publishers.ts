@@ -1,18 +1,18 @@
-import {listTracked} from '../../../client/api/connections/tracked.js'
-import {sampleIntervalMs} from '../../../client/api/exchanges/idle_time.js'
-import {clock} from '../../../lib/clock.js'
-import {ToolError} from '../../../lib/errors.js'
-import {fetchDepth} from '../../state/counts.js'
+import {listTracked} from '../../../client/api/connections/tracked.ts'
+import {sampleIntervalMs} from '../../../client/api/exchanges/idle_time.ts'
+import {clock} from '../../../lib/clock.ts'
+import {ToolError} from '../../../lib/errors.ts'
+import {fetchDepth} from '../../state/counts.ts'
 import {
   countingDelayMs,
   describeUnknownPublishers,
   findPublishers,
   hasPublishesAfter,
   remainingPublishers,
-} from '../../state/publishers.js'
-import {quoteName} from '../journal.js'
-import {hasOldQueue} from './definition.js'
-import type {QueueGroup, QueueReplacement} from './group.js'
+} from '../../state/publishers.ts'
+import {quoteName} from '../journal.ts'
+import {hasOldQueue} from './definition.ts'
+import type {QueueGroup, QueueReplacement} from './group.ts'
 
 /** Says, as a clause with advice, why the default exchange may get messages; `undefined` if there is no sign of that. */
 type PublisherFinder = (group: QueueGroup) => Promise<string | undefined>

@@ -1,15 +1,15 @@
-import {isPartialFailure, ToolError} from '../../../lib/errors.js'
+import {isPartialFailure, ToolError} from '../../../lib/errors.ts'
 import {
   createIncompleteError,
   type IncompleteReplacementError,
   LeftoverMessagesError,
   QueueVanishedError,
-} from '../errors.js'
-import type {ReplacementItem} from '../item.js'
-import {minGroupSize} from '../requirements.js'
-import type {ReplacementRun} from '../run.js'
-import {assertAsPlanned, hasOldQueue, isReplaced} from './definition.js'
-import {CancelledError, confirmQuorumQueuesEmpty, discardUnavailableQueues, drainOldQueues} from './drain.js'
+} from '../errors.ts'
+import type {ReplacementItem} from '../item.ts'
+import {minGroupSize} from '../requirements.ts'
+import type {ReplacementRun} from '../run.ts'
+import {assertAsPlanned, hasOldQueue, isReplaced} from './definition.ts'
+import {CancelledError, confirmQuorumQueuesEmpty, discardUnavailableQueues, drainOldQueues} from './drain.ts'
 import {
   fetchGroupSize,
   type GroupContext,
@@ -17,15 +17,15 @@ import {
   type QueueReplacement,
   splitIntoGroups,
   toReplacement,
-} from './group.js'
-import {inspectQueues} from './inspect.js'
-import {assertPublishersBlocked, confirmPublishersStopped} from './publishers.js'
-import {restoreQueues} from './restore.js'
-import {rollBackQueues} from './rollback.js'
-import {ShovelScheduler} from './shovel_scheduler.js'
-import {swapQueues, TemporaryQueueNeededError} from './swap.js'
-import {clearTemporaryPolicies} from './temporary_policy.js'
-import {createTemporaryQueues, deleteTemporaryQueues} from './temporary_queue.js'
+} from './group.ts'
+import {inspectQueues} from './inspect.ts'
+import {assertPublishersBlocked, confirmPublishersStopped} from './publishers.ts'
+import {restoreQueues} from './restore.ts'
+import {rollBackQueues} from './rollback.ts'
+import {ShovelScheduler} from './shovel_scheduler.ts'
+import {swapQueues, TemporaryQueueNeededError} from './swap.ts'
+import {clearTemporaryPolicies} from './temporary_policy.ts'
+import {createTemporaryQueues, deleteTemporaryQueues} from './temporary_queue.ts'
 
 export interface ProgressOptions extends Pick<GroupContext, 'checkQueue' | 'blockUsers' | 'onQuorumQueueFilled'> {
   /** Once aborted, no further queue or exchange is replaced. Those already in progress are finished. */

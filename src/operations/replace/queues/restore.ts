@@ -1,29 +1,29 @@
-import * as exchanges from '../../../client/api/exchanges/index.js'
-import * as queues from '../../../client/api/queues/index.js'
-import {listUnavailable} from '../../../client/api/queues/unavailable.js'
-import type {Guard} from '../../../client/http/guards.js'
-import {runCheck} from '../../../client/http/revalidation.js'
-import {clock, sleepUntil} from '../../../lib/clock.js'
-import {groupBy} from '../../../lib/collections.js'
-import {awaitInOrder} from '../../../lib/parallel.js'
-import {pluralize} from '../../../lib/text.js'
-import {listLastingNames} from '../../../model/lasting_exchanges.js'
-import type {Queue} from '../../../model/queue.js'
-import {QueueUnavailable} from '../../../model/queue_counts.js'
-import type {Retention} from '../../../model/retention.js'
-import {findRefusal} from '../../../model/risks/exemptions.js'
-import {unknownVolume, type VhostState} from '../../../model/vhost_state.js'
-import {declareLastingExchange} from '../../messages/lasting_exchange.js'
-import {countReady, fetchDepth, fetchMovableCount} from '../../state/counts.js'
-import {loadVhost} from '../../state/load.js'
-import {measureArrivalRisks} from '../../state/risks.js'
-import {createBindings, moveBindings} from '../bindings.js'
-import {LeftoverMessagesError} from '../errors.js'
-import {isReplaced, toPlannedQueue} from './definition.js'
-import {limitsTemporaryQueue} from './delivery_limits.js'
-import type {QueueGroup, QueueReplacement} from './group.js'
-import {refreshQueues} from './inspect.js'
-import {moveMemberMessages} from './moves.js'
+import * as exchanges from '../../../client/api/exchanges/index.ts'
+import * as queues from '../../../client/api/queues/index.ts'
+import {listUnavailable} from '../../../client/api/queues/unavailable.ts'
+import type {Guard} from '../../../client/http/guards.ts'
+import {runCheck} from '../../../client/http/revalidation.ts'
+import {clock, sleepUntil} from '../../../lib/clock.ts'
+import {groupBy} from '../../../lib/collections.ts'
+import {awaitInOrder} from '../../../lib/parallel.ts'
+import {pluralize} from '../../../lib/text.ts'
+import {listLastingNames} from '../../../model/lasting_exchanges.ts'
+import type {Queue} from '../../../model/queue.ts'
+import {QueueUnavailable} from '../../../model/queue_counts.ts'
+import type {Retention} from '../../../model/retention.ts'
+import {findRefusal} from '../../../model/risks/exemptions.ts'
+import {unknownVolume, type VhostState} from '../../../model/vhost_state.ts'
+import {declareLastingExchange} from '../../messages/lasting_exchange.ts'
+import {countReady, fetchDepth, fetchMovableCount} from '../../state/counts.ts'
+import {loadVhost} from '../../state/load.ts'
+import {measureArrivalRisks} from '../../state/risks.ts'
+import {createBindings, moveBindings} from '../bindings.ts'
+import {LeftoverMessagesError} from '../errors.ts'
+import {isReplaced, toPlannedQueue} from './definition.ts'
+import {limitsTemporaryQueue} from './delivery_limits.ts'
+import type {QueueGroup, QueueReplacement} from './group.ts'
+import {refreshQueues} from './inspect.ts'
+import {moveMemberMessages} from './moves.ts'
 
 /** `guard` runs before the shovel starts, and throws if the destination would lose messages. */
 type BacklogMover = (member: QueueReplacement, guard: Guard) => Promise<unknown>
@@ -33,8 +33,11 @@ type LossFinder = (member: QueueReplacement) => Promise<string | undefined>
 
 /** Thrown to prevent the start of a shovel whose destination would lose messages. */
 class LossPredicted extends Error {
-  constructor(readonly reason: string) {
+  readonly reason: string
+
+  constructor(reason: string) {
     super()
+    this.reason = reason
   }
 }
 

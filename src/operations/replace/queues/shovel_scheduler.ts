@@ -1,9 +1,9 @@
-import type {HttpClient} from '../../../client/http/client.js'
-import {clock} from '../../../lib/clock.js'
-import {Mutex} from '../../../lib/parallel.js'
-import type {ShovelOutcome} from '../../messages/move/route.js'
-import {type ChunkOptions, moveChunk} from '../../messages/move/shovel.js'
-import {generateTemporaryName} from '../../temporary.js'
+import type {HttpClient} from '../../../client/http/client.ts'
+import {clock} from '../../../lib/clock.ts'
+import {Mutex} from '../../../lib/parallel.ts'
+import type {ShovelOutcome} from '../../messages/move/route.ts'
+import {type ChunkOptions, moveChunk} from '../../messages/move/shovel.ts'
+import {generateTemporaryName} from '../../temporary.ts'
 
 const headStartMs = 1000
 

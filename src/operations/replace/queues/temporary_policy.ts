@@ -1,10 +1,10 @@
-import * as policies from '../../../client/api/policies/index.js'
-import * as queues from '../../../client/api/queues/index.js'
-import {ignoreNotFound} from '../../../client/broker_errors.js'
-import {prefetch} from '../../../lib/parallel.js'
-import {overridePriority, temporaryObjectName} from '../../temporary.js'
-import type {ReplacementRun} from '../run.js'
-import {temporaryDeliveryLimit} from './definition.js'
+import * as policies from '../../../client/api/policies/index.ts'
+import * as queues from '../../../client/api/queues/index.ts'
+import {ignoreNotFound} from '../../../client/broker_errors.ts'
+import {prefetch} from '../../../lib/parallel.ts'
+import {overridePriority, temporaryObjectName} from '../../temporary.ts'
+import type {ReplacementRun} from '../run.ts'
+import {temporaryDeliveryLimit} from './definition.ts'
 
 // Temporary queues need a policy of their own, because other policies may limit all queues. A run sets one for all of
 // them, since the broker matches every queue of the virtual host again whenever a policy changes.

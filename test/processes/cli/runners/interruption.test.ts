@@ -4,9 +4,9 @@ import type {ServerResponse} from 'node:http'
 
 import {afterEach, describe, expect, it, onTestFinished} from 'vitest'
 
-import {program} from '../../../helpers/paths.js'
-import {Servers} from '../../../helpers/servers.js'
-import {startStubBroker, writeTemporaryFile} from '../../../helpers/stub_broker.js'
+import {program} from '../../../helpers/paths.ts'
+import {Servers} from '../../../helpers/servers.ts'
+import {startStubBroker, writeTemporaryFile} from '../../../helpers/stub_broker.ts'
 
 const servers = new Servers()
 afterEach(() => servers.close())

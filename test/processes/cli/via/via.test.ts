@@ -4,7 +4,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {type RecordedInvocation, runVia, spawnVia, writeRecorder} from '../../../helpers/via.js'
+import {type RecordedInvocation, runVia, spawnVia, writeRecorder} from '../../../helpers/via.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-via-'))
 afterAll(() => rmSync(directory, {recursive: true}))

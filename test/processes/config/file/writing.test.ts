@@ -6,8 +6,8 @@ import {join} from 'node:path'
 import {fileURLToPath} from 'node:url'
 import {parse} from 'smol-toml'
 import {afterAll, describe, expect, it} from 'vitest'
-import {rewriteFile} from '../../../../src/config/file/writing.js'
-import {Shutdown} from '../../../../src/output/signals.js'
+import {rewriteFile} from '../../../../src/config/file/writing.ts'
+import {Shutdown} from '../../../../src/output/signals.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-writing-'))
 afterAll(() => rmSync(directory, {recursive: true}))
@@ -54,7 +54,7 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', () => {
   )
 
   async function startLockHolder(file: string) {
-    const child = spawn(process.execPath, ['--import', 'tsx', script, file], {stdio: ['pipe', 'pipe', 'inherit']})
+    const child = spawn(process.execPath, [script, file], {stdio: ['pipe', 'pipe', 'inherit']})
     await once(child.stdout, 'data')
     return {child, closed: once(child, 'close')}
   }
@@ -84,7 +84,7 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', () => {
       const handle = await (await import('node:fs/promises')).open(process.argv[1])
       Object.getPrototypeOf(handle).sync = () => process.kill(process.pid, 'SIGKILL')
       await rewriteFile(shutdown, process.argv[1], () => 'secret')`
-    const {signal} = spawnSync(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', code, file])
+    const {signal} = spawnSync(process.execPath, ['--input-type=module', '-e', code, file])
     expect(signal).toBe('SIGKILL')
     expect(left(file)).toEqual([expect.stringMatching(/^\.x\.rmqctl-/), other, 'x', 'x.lock'])
     await rewriteFile(new Shutdown(), file, (text) => `${text}new\n`, 40_000)
@@ -101,7 +101,7 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', () => {
       })
       shutdown.reraise()
       console.log('went on')`
-    const args = ['--import', 'tsx', '--input-type=module', '-e', code, fresh('x')]
+    const args = ['--input-type=module', '-e', code, fresh('x')]
     expect(spawnSync(process.execPath, args, {encoding: 'utf8'})).toMatchObject({signal: 'SIGINT', stdout: ''})
   })
 

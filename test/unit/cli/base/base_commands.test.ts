@@ -3,11 +3,11 @@ import {createServer} from 'node:http'
 import type {AddressInfo} from 'node:net'
 
 import {describe, expect, it, vi} from 'vitest'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {management, mockOverview} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {activateNock, restoreNock} from '../../../helpers/nock_bridge.js'
-import {run, runAs} from '../../../helpers/run.js'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {management, mockOverview} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {activateNock, restoreNock} from '../../../helpers/nock_bridge.ts'
+import {run, runAs} from '../../../helpers/run.ts'
 
 mockNetwork()
 

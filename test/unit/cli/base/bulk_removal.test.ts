@@ -1,10 +1,10 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {accessRefused, createMessages} from '../../../helpers/fake_broker.js'
-import {FakeDirectory} from '../../../helpers/fake_directory.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {createPolicy} from '../../../helpers/plans.js'
-import {run} from '../../../helpers/run.js'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {accessRefused, createMessages} from '../../../helpers/fake_broker.ts'
+import {FakeDirectory} from '../../../helpers/fake_directory.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {createPolicy} from '../../../helpers/plans.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

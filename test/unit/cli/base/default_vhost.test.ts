@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-import {management, notFound} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run, runAs} from '../../../helpers/run.js'
+import {management, notFound} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run, runAs} from '../../../helpers/run.ts'
 
 mockNetwork()
 

@@ -1,11 +1,11 @@
 import {existsSync} from 'node:fs'
 import {describe, expect, it} from 'vitest'
-import {dryRunMessage} from '../../../helpers/base_commands.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
-import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run, withStreams} from '../../../helpers/run.js'
+import {dryRunMessage} from '../../../helpers/base_commands.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.ts'
+import {createMessages, FakeBroker} from '../../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run, withStreams} from '../../../helpers/run.ts'
 
 mockNetwork()
 

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {FakeBroker} from '../../../helpers/fake_broker.js'
-import {management, notFound} from '../../../helpers/management.js'
-import {mockNetwork, useSettledStatistics} from '../../../helpers/network.js'
-import {run, runAs} from '../../../helpers/run.js'
+import {FakeBroker} from '../../../helpers/fake_broker.ts'
+import {management, notFound} from '../../../helpers/management.ts'
+import {mockNetwork, useSettledStatistics} from '../../../helpers/network.ts'
+import {run, runAs} from '../../../helpers/run.ts'
 
 mockNetwork()
 useSettledStatistics()

@@ -1,13 +1,13 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
-import {useConfigFile} from '../../../helpers/config_file.js'
-import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
-import {FakeBroker} from '../../../helpers/fake_broker.js'
-import {management, notFound} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {toFile} from '../../../helpers/plans.js'
-import {withStreams} from '../../../helpers/run.js'
+import {useConfigFile} from '../../../helpers/config_file.ts'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.ts'
+import {FakeBroker} from '../../../helpers/fake_broker.ts'
+import {management, notFound} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {toFile} from '../../../helpers/plans.ts'
+import {withStreams} from '../../../helpers/run.ts'
 
 mockNetwork()
 

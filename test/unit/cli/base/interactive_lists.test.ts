@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
-import {useConfigFile} from '../../../helpers/config_file.js'
-import {management, mockOverview, notFound} from '../../../helpers/management.js'
-import {mockNetwork, useSettledStatistics} from '../../../helpers/network.js'
-import {mockQueueSources} from '../../../helpers/queue_sources.js'
-import {withStreams} from '../../../helpers/run.js'
+import {useConfigFile} from '../../../helpers/config_file.ts'
+import {management, mockOverview, notFound} from '../../../helpers/management.ts'
+import {mockNetwork, useSettledStatistics} from '../../../helpers/network.ts'
+import {mockQueueSources} from '../../../helpers/queue_sources.ts'
+import {withStreams} from '../../../helpers/run.ts'
 
 mockNetwork()
 

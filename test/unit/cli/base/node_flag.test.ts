@@ -5,10 +5,10 @@ import {join} from 'node:path'
 import {parse} from 'shell-quote'
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {management, mockNodes, mockOverview, origin} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {commands} from '../../../helpers/node_commands.js'
-import {run, runAs} from '../../../helpers/run.js'
+import {management, mockNodes, mockOverview, origin} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {commands} from '../../../helpers/node_commands.ts'
+import {run, runAs} from '../../../helpers/run.ts'
 
 mockNetwork()
 

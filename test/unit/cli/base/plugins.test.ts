@@ -1,9 +1,9 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {clock} from '../../../../src/lib/clock.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {FakeBroker} from '../../../helpers/fake_broker.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run} from '../../../helpers/run.js'
+import {clock} from '../../../../src/lib/clock.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {FakeBroker} from '../../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {runProcess} from '../../../helpers/process.js'
-import {startStubBroker, writeTemporaryFile} from '../../../helpers/stub_broker.js'
+import {runProcess} from '../../../helpers/process.ts'
+import {startStubBroker, writeTemporaryFile} from '../../../helpers/stub_broker.ts'
 
 // The prompts at a terminal are tested in test/system/prompts.test.ts.
 describe('in a pipe', () => {

@@ -1,9 +1,9 @@
 import {describe, expect, it, vi} from 'vitest'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
-import {management} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run} from '../../../helpers/run.js'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {createMessages, FakeBroker} from '../../../helpers/fake_broker.ts'
+import {management} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

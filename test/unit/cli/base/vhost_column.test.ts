@@ -1,9 +1,9 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {formatterNames} from '../../../../src/output/formatters/index.js'
-import {management, notFound} from '../../../helpers/management.js'
-import {mockNetwork, omittedQueues, useSettledStatistics} from '../../../helpers/network.js'
-import {run, withStreams} from '../../../helpers/run.js'
-import {manifest} from '../../../helpers/sources.js'
+import {formatterNames} from '../../../../src/output/formatters/index.ts'
+import {management, notFound} from '../../../helpers/management.ts'
+import {mockNetwork, omittedQueues, useSettledStatistics} from '../../../helpers/network.ts'
+import {run, withStreams} from '../../../helpers/run.ts'
+import {manifest} from '../../../helpers/sources.ts'
 
 mockNetwork()
 useSettledStatistics()

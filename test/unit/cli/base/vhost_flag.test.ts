@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {fullGrantAdvice, management, mockOverview} from '../../../helpers/management.js'
-import {mockNetwork, useSettledStatistics} from '../../../helpers/network.js'
-import {run, runAs} from '../../../helpers/run.js'
+import {fullGrantAdvice, management, mockOverview} from '../../../helpers/management.ts'
+import {mockNetwork, useSettledStatistics} from '../../../helpers/network.ts'
+import {run, runAs} from '../../../helpers/run.ts'
 
 mockNetwork()
 useSettledStatistics()

@@ -1,9 +1,9 @@
 import {chmodSync, readdirSync, statSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {describe, expect, it} from 'vitest'
-import {withNameCache} from '../../../../src/cli/completion/name_cache.js'
-import {Shutdown} from '../../../../src/output/signals.js'
-import {writeTemporaryFile} from '../../../helpers/stub_broker.js'
+import {withNameCache} from '../../../../src/cli/completion/name_cache.ts'
+import {Shutdown} from '../../../../src/output/signals.ts'
+import {writeTemporaryFile} from '../../../helpers/stub_broker.ts'
 
 const contextIn = (home: string) => ({env: {XDG_CACHE_HOME: home}, shutdown: new Shutdown()})
 

@@ -2,9 +2,9 @@ import {join} from 'node:path'
 
 import {expect, it} from 'vitest'
 
-import {DocFormatter} from '../../../../src/cli/help/doc_formatter.js'
-import type {Output} from '../../../../src/output/io.js'
-import {useConfigFile} from '../../../helpers/config_file.js'
+import {DocFormatter} from '../../../../src/cli/help/doc_formatter.ts'
+import type {Output} from '../../../../src/output/io.ts'
+import {useConfigFile} from '../../../helpers/config_file.ts'
 
 const {file, directory, write} = useConfigFile()
 const pages = [{section: 'guides', name: 'ssh', fullName: 'guides/ssh', file: join(directory, 'ssh.md')}]

@@ -2,8 +2,8 @@ import {existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterEach, beforeEach, describe, expect, it} from 'vitest'
-import {printPaged} from '../../../../src/cli/help/pager.js'
-import {createContext, type ProcessLike} from '../../../../src/output/context.js'
+import {printPaged} from '../../../../src/cli/help/pager.ts'
+import {createContext, type ProcessLike} from '../../../../src/output/context.ts'
 
 describe.skipIf(process.platform === 'win32')('printPaged', () => {
   const page = 'one\ntwo\nthree'

@@ -1,9 +1,9 @@
 import {afterEach, describe, expect, it, vi} from 'vitest'
-import {compareSections} from '../../../../src/cli/help/compatibility_pages.js'
-import {HttpClient} from '../../../../src/client/http/client.js'
-import {management} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run, runAs, withStreams} from '../../../helpers/run.js'
+import {compareSections} from '../../../../src/cli/help/compatibility_pages.ts'
+import {HttpClient} from '../../../../src/client/http/client.ts'
+import {management} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run, runAs, withStreams} from '../../../helpers/run.ts'
 
 mockNetwork()
 

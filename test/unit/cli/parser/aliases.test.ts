@@ -4,11 +4,11 @@ import {join} from 'node:path'
 
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {splitAlias} from '../../../../src/cli/parser/aliases.js'
-import {management, mockOverview} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run, runAs} from '../../../helpers/run.js'
-import {runVia} from '../../../helpers/via.js'
+import {splitAlias} from '../../../../src/cli/parser/aliases.ts'
+import {management, mockOverview} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run, runAs} from '../../../helpers/run.ts'
+import {runVia} from '../../../helpers/via.ts'
 
 mockNetwork()
 

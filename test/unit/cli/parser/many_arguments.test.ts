@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {parse} from '@oclif/core/parser'
 import {expect, it} from 'vitest'
-import {toParserInput} from '../../../../src/cli/parser/values.js'
+import {toParserInput} from '../../../../src/cli/parser/values.ts'
 
 it("parses 10,000 arguments without passing them to oclif's quadratic parser", async () => {
   const numbers = Array.from({length: 10_000}, (_, index) => index)

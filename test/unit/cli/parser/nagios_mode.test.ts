@@ -1,9 +1,9 @@
 import {expect, it} from 'vitest'
 
-import {management, mockNodes, mockOverview, origin} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run, runAs} from '../../../helpers/run.js'
-import {manifest} from '../../../helpers/sources.js'
+import {management, mockNodes, mockOverview, origin} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run, runAs} from '../../../helpers/run.ts'
+import {manifest} from '../../../helpers/sources.ts'
 
 mockNetwork()
 

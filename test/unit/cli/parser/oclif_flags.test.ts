@@ -3,22 +3,22 @@ import * as Flags from '@oclif/core/flags'
 import type {ArgInput, FlagInput} from '@oclif/core/interfaces'
 import {describe, expect, it} from 'vitest'
 
-import {assertSupportedFlags} from '../../../../scripts/flag_support.js'
-import {readCommands} from '../../../../scripts/manifest.js'
-import {BaseCommand} from '../../../../src/cli/base/base.js'
-import {completeValue} from '../../../../src/cli/completion/values.js'
-import {loadConfig} from '../../../../src/cli/oclif/config.js'
-import {createCommand, parseNested} from '../../../../src/cli/oclif/scope.js'
-import {parseCommandFlags} from '../../../../src/cli/parser/command_flags.js'
+import {assertSupportedFlags} from '../../../../scripts/flag_support.ts'
+import {readCommands} from '../../../../scripts/manifest.ts'
+import {BaseCommand} from '../../../../src/cli/base/base.ts'
+import {completeValue} from '../../../../src/cli/completion/values.ts'
+import {loadConfig} from '../../../../src/cli/oclif/config.ts'
+import {createCommand, parseNested} from '../../../../src/cli/oclif/scope.ts'
+import {parseCommandFlags} from '../../../../src/cli/parser/command_flags.ts'
 import {
   extensionFlags,
   getCompatibleFlagDefinitions,
   globalFlags,
   withOptionalValue,
-} from '../../../../src/cli/parser/flags.js'
-import {parseCommandLine} from '../../../../src/cli/parser/invocation.js'
-import {createContext} from '../../../../src/output/context.js'
-import {root} from '../../../helpers/paths.js'
+} from '../../../../src/cli/parser/flags.ts'
+import {parseCommandLine} from '../../../../src/cli/parser/invocation.ts'
+import {createContext} from '../../../../src/output/context.ts'
+import {root} from '../../../helpers/paths.ts'
 
 const config = await loadConfig({root})
 const context = createContext()

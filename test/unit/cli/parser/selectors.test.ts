@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
-import {readCommands} from '../../../../scripts/manifest.js'
-import {selectorFlags} from '../../../../src/cli/parser/selectors.js'
-import {management} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run, runAs, withStreams} from '../../../helpers/run.js'
+import {readCommands} from '../../../../scripts/manifest.ts'
+import {selectorFlags} from '../../../../src/cli/parser/selectors.ts'
+import {management} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run, runAs, withStreams} from '../../../helpers/run.ts'
 
 mockNetwork()
 

@@ -1,12 +1,12 @@
 import {describe, expect, it} from 'vitest'
 
-import {suggestCommand} from '../../../../src/cli/parser/command_suggestions.js'
-import {lookUpCommand, readManifest} from '../../../../src/cli/parser/manifest.js'
-import {identifyTool} from '../../../../src/cli/parser/tools.js'
-import {shellQuote} from '../../../../src/lib/shell_quote.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run, runAs, withStreams} from '../../../helpers/run.js'
-import {sourceConfig} from '../../../helpers/sources.js'
+import {suggestCommand} from '../../../../src/cli/parser/command_suggestions.ts'
+import {lookUpCommand, readManifest} from '../../../../src/cli/parser/manifest.ts'
+import {identifyTool} from '../../../../src/cli/parser/tools.ts'
+import {shellQuote} from '../../../../src/lib/shell_quote.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run, runAs, withStreams} from '../../../helpers/run.ts'
+import {sourceConfig} from '../../../helpers/sources.ts'
 
 mockNetwork()
 

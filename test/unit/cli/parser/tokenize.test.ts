@@ -2,11 +2,11 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {parse} from '@oclif/core/parser'
 import {describe, expect, it} from 'vitest'
-import {parseTokens, tokenize} from '../../../../src/cli/parser/tokenize.js'
-import {toParserInput, withAbsentBooleans} from '../../../../src/cli/parser/values.js'
-import {management, notFound} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run} from '../../../helpers/run.js'
+import {parseTokens, tokenize} from '../../../../src/cli/parser/tokenize.ts'
+import {toParserInput, withAbsentBooleans} from '../../../../src/cli/parser/values.ts'
+import {management, notFound} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

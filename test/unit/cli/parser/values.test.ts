@@ -5,10 +5,10 @@ import {parse} from '@oclif/core/parser'
 import * as fc from 'fast-check'
 import {describe, expect, it} from 'vitest'
 
-import {globalFlags} from '../../../../src/cli/parser/flags.js'
-import {fromOclifError} from '../../../../src/cli/parser/oclif_errors.js'
-import {parseTokens, tokenize} from '../../../../src/cli/parser/tokenize.js'
-import {toParserInput} from '../../../../src/cli/parser/values.js'
+import {globalFlags} from '../../../../src/cli/parser/flags.ts'
+import {fromOclifError} from '../../../../src/cli/parser/oclif_errors.ts'
+import {parseTokens, tokenize} from '../../../../src/cli/parser/tokenize.ts'
+import {toParserInput} from '../../../../src/cli/parser/values.ts'
 
 async function parseArgv(typed: string[], flags: FlagInput) {
   const args = {names: Args.string({multiple: true})}

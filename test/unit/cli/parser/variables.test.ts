@@ -2,13 +2,13 @@ import {dirname} from 'node:path'
 
 import {describe, expect, it} from 'vitest'
 
-import {connectionFlags, generalFlags, yesFlag} from '../../../../src/cli/parser/flags.js'
-import {flagsWithoutVariable} from '../../../../src/cli/parser/variables.js'
-import {settingKeys} from '../../../../src/config/layers.js'
-import {pages} from '../../../helpers/pages.js'
-import {runProcess, runShared} from '../../../helpers/process.js'
-import {startStubBroker, writeTemporaryFile} from '../../../helpers/stub_broker.js'
-import {writeRecorder} from '../../../helpers/via.js'
+import {connectionFlags, generalFlags, yesFlag} from '../../../../src/cli/parser/flags.ts'
+import {flagsWithoutVariable} from '../../../../src/cli/parser/variables.ts'
+import {settingKeys} from '../../../../src/config/layers.ts'
+import {pages} from '../../../helpers/pages.ts'
+import {runProcess, runShared} from '../../../helpers/process.ts'
+import {startStubBroker, writeTemporaryFile} from '../../../helpers/stub_broker.ts'
+import {writeRecorder} from '../../../helpers/via.ts'
 
 /** Runs a command line against a stub broker. */
 async function run(

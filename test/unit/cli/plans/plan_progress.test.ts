@@ -1,9 +1,9 @@
 import {expect, it, vi} from 'vitest'
-import {PlanProgress} from '../../../../src/cli/plans/plan_progress.js'
-import {queue} from '../../../../src/operations/definitions/kinds/index.js'
-import {Outcomes} from '../../../../src/operations/definitions/plan/outcomes.js'
-import type {Change} from '../../../../src/operations/definitions/plan/plan.js'
-import {useFakeClock} from '../../../helpers/clock.js'
+import {PlanProgress} from '../../../../src/cli/plans/plan_progress.ts'
+import {queue} from '../../../../src/operations/definitions/kinds/index.ts'
+import {Outcomes} from '../../../../src/operations/definitions/plan/outcomes.ts'
+import type {Change} from '../../../../src/operations/definitions/plan/plan.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
 
 const createChanges = (count: number, action: string) =>
   Array.from(

@@ -1,11 +1,11 @@
 import {existsSync, readFileSync, symlinkSync} from 'node:fs'
 import {beforeEach, describe, expect, it} from 'vitest'
-import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
-import {captureRecoveryFiles, captureShutdownHooks} from '../../../helpers/early_exit.js'
-import {accessRefused, createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {runAs, withStreams} from '../../../helpers/run.js'
-import {writeTemporaryFile} from '../../../helpers/stub_broker.js'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.ts'
+import {captureRecoveryFiles, captureShutdownHooks} from '../../../helpers/early_exit.ts'
+import {accessRefused, createMessages, FakeBroker} from '../../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {runAs, withStreams} from '../../../helpers/run.ts'
+import {writeTemporaryFile} from '../../../helpers/stub_broker.ts'
 
 mockNetwork()
 

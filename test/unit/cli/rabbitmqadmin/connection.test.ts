@@ -1,10 +1,10 @@
 import {describe, expect, it, onTestFinished} from 'vitest'
-import {openConnection} from '../../../../src/cli/rabbitmqadmin/connection.js'
-import {createTestContext} from '../../../helpers/context.js'
-import {FakeBroker} from '../../../helpers/fake_broker.js'
-import {origin} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {runAs} from '../../../helpers/run.js'
+import {openConnection} from '../../../../src/cli/rabbitmqadmin/connection.ts'
+import {createTestContext} from '../../../helpers/context.ts'
+import {FakeBroker} from '../../../helpers/fake_broker.ts'
+import {origin} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {runAs} from '../../../helpers/run.ts'
 
 mockNetwork()
 

@@ -5,14 +5,14 @@ import {join} from 'node:path'
 import {text} from 'node:stream/consumers'
 
 import {afterAll, afterEach, describe, expect, it} from 'vitest'
-import {dumps, pythonStr} from '../../../../src/cli/rabbitmqadmin/python.js'
-import {Float} from '../../../../src/lib/float.js'
-import type {Json} from '../../../../src/lib/json.js'
-import {CertificateAuthority, readPair} from '../../../helpers/certificates.js'
-import {brokerHeaders} from '../../../helpers/connections.js'
-import {runInSharedProcess} from '../../../helpers/persistent_process.js'
-import {scanOutcome, traceEnv} from '../../../helpers/secret_scan.js'
-import {findUnusedPort, Servers} from '../../../helpers/servers.js'
+import {dumps, pythonStr} from '../../../../src/cli/rabbitmqadmin/python.ts'
+import {Float} from '../../../../src/lib/float.ts'
+import type {Json} from '../../../../src/lib/json.ts'
+import {CertificateAuthority, readPair} from '../../../helpers/certificates.ts'
+import {brokerHeaders} from '../../../helpers/connections.ts'
+import {runInSharedProcess} from '../../../helpers/persistent_process.ts'
+import {scanOutcome, traceEnv} from '../../../helpers/secret_scan.ts'
+import {findUnusedPort, Servers} from '../../../helpers/servers.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-admin-tool-'))
 const ca = new CertificateAuthority()

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
-import {mockNetwork} from '../../../helpers/network.js'
-import {runAs} from '../../../helpers/run.js'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {runAs} from '../../../helpers/run.ts'
 
 mockNetwork()
 

@@ -1,13 +1,13 @@
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
-import {confirmAbsence} from '../../../../src/cli/removal/if_exists.js'
-import {QueueNotFound} from '../../../../src/client/broker_errors.js'
-import {FakeDirectory} from '../../../helpers/fake_directory.js'
-import {management, notFound, origin} from '../../../helpers/management.js'
-import {connectToMock} from '../../../helpers/mock_client.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run, runAs} from '../../../helpers/run.js'
-import {manifest} from '../../../helpers/sources.js'
+import {confirmAbsence} from '../../../../src/cli/removal/if_exists.ts'
+import {QueueNotFound} from '../../../../src/client/broker_errors.ts'
+import {FakeDirectory} from '../../../helpers/fake_directory.ts'
+import {management, notFound, origin} from '../../../helpers/management.ts'
+import {connectToMock} from '../../../helpers/mock_client.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run, runAs} from '../../../helpers/run.ts'
+import {manifest} from '../../../helpers/sources.ts'
 
 mockNetwork()
 

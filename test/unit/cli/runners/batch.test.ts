@@ -2,9 +2,9 @@ import {setImmediate} from 'node:timers/promises'
 
 import {describe, expect, it} from 'vitest'
 
-import {getLineAccess, isConflicting, restrictAccess} from '../../../../src/cli/runners/batch/conflicts.js'
-import {splitBatch} from '../../../../src/cli/runners/batch/lines.js'
-import {runAll} from '../../../../src/cli/runners/batch/schedule.js'
+import {getLineAccess, isConflicting, restrictAccess} from '../../../../src/cli/runners/batch/conflicts.ts'
+import {splitBatch} from '../../../../src/cli/runners/batch/lines.ts'
+import {runAll} from '../../../../src/cli/runners/batch/schedule.ts'
 
 describe('the lines of a batch', () => {
   it('are split as a shell would, and numbered', () => {

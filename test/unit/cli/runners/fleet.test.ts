@@ -4,9 +4,9 @@ import {join} from 'node:path'
 import nock from 'nock'
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {notFound} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {runAs, withStreams} from '../../../helpers/run.js'
+import {notFound} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {runAs, withStreams} from '../../../helpers/run.ts'
 
 mockNetwork()
 

@@ -2,11 +2,11 @@ import {readFileSync} from 'node:fs'
 
 import {describe, expect, it} from 'vitest'
 
-import {Capture} from '../../../../src/output/capture.js'
-import {flushDurably} from '../../../../src/output/delivery.js'
-import {createTestContext} from '../../../helpers/context.js'
-import {runProcess, runShared} from '../../../helpers/process.js'
-import {startStubBroker} from '../../../helpers/stub_broker.js'
+import {Capture} from '../../../../src/output/capture.ts'
+import {flushDurably} from '../../../../src/output/delivery.ts'
+import {createTestContext} from '../../../helpers/context.ts'
+import {runProcess, runShared} from '../../../helpers/process.ts'
+import {startStubBroker} from '../../../helpers/stub_broker.ts'
 
 const payload = Buffer.from([0xff, 0xfe, 0x80])
 const message = {payload: payload.toString('base64'), payload_encoding: 'base64', properties: {}, routing_key: 'q'}

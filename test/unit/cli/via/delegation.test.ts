@@ -2,9 +2,9 @@ import {mkdtempSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {stringify} from 'smol-toml'
 import {describe, expect, it} from 'vitest'
-import {useConfigFile} from '../../../helpers/config_file.js'
-import {program} from '../../../helpers/paths.js'
-import {createHiddenTool, runViaShared} from '../../../helpers/via.js'
+import {useConfigFile} from '../../../helpers/config_file.ts'
+import {program} from '../../../helpers/paths.ts'
+import {createHiddenTool, runViaShared} from '../../../helpers/via.ts'
 
 const config = useConfigFile()
 

@@ -5,12 +5,12 @@ import type {AddressInfo} from 'node:net'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
-import {dryRunMessage} from '../../../helpers/base_commands.js'
-import {management} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run} from '../../../helpers/run.js'
+import {dryRunMessage} from '../../../helpers/base_commands.ts'
+import {management} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run} from '../../../helpers/run.ts'
 
-import {type RecordedInvocation, runViaShared, writeRecorder} from '../../../helpers/via.js'
+import {type RecordedInvocation, runViaShared, writeRecorder} from '../../../helpers/via.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-via-'))
 afterAll(() => rmSync(directory, {recursive: true}))

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
-import {parseSelection} from '../../../../src/cli/views/conditions.js'
-import {displayAs, paths} from '../../../../src/output/columns.js'
+import {parseSelection} from '../../../../src/cli/views/conditions.ts'
+import {displayAs, paths} from '../../../../src/output/columns.ts'
 
 const columns = {...displayAs('time', paths('at')), ...paths('size', 'version', 'head_message_timestamp')}
 const selects = (condition: string, item: object) => parseSelection({where: [condition]}, columns, 'at').includes(item)

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {decodeConnectionName, encodeConnectionName} from '../../../../src/cli/views/connection_names.js'
+import {decodeConnectionName, encodeConnectionName} from '../../../../src/cli/views/connection_names.ts'
 
 describe('a connection name without spaces', () => {
   for (const [name, compactName] of [

@@ -1,6 +1,6 @@
 import {expect, it} from 'vitest'
-import {formatMessage, toMessageRow} from '../../../../src/cli/views/messages.js'
-import type {ReceivedMessage} from '../../../../src/client/api/messages/index.js'
+import {formatMessage, toMessageRow} from '../../../../src/cli/views/messages.ts'
+import type {ReceivedMessage} from '../../../../src/client/api/messages/index.ts'
 
 const death = {count: 3, exchange: '', queue: 'jobs', reason: 'expired', 'routing-keys': ['jobs'], time: 1_700_000_000}
 const repeat = (position: string, queue = 'jobs') => ({

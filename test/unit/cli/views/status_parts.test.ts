@@ -1,10 +1,10 @@
 import Table from 'cli-table3'
 import {describe, expect, it, vi} from 'vitest'
-import {convertBytes, isUnit} from '../../../../src/cli/views/units.js'
-import {Float} from '../../../../src/lib/float.js'
-import {isAtLeast} from '../../../../src/model/capabilities.js'
-import {isCoreApplication} from '../../../../src/model/erlang_applications.js'
-import {drawBoxTable} from '../../../../src/output/box.js'
+import {convertBytes, isUnit} from '../../../../src/cli/views/units.ts'
+import {Float} from '../../../../src/lib/float.ts'
+import {isAtLeast} from '../../../../src/model/capabilities.ts'
+import {isCoreApplication} from '../../../../src/model/erlang_applications.ts'
+import {drawBoxTable} from '../../../../src/output/box.ts'
 
 describe('a version', () => {
   for (const [version, minVersion, expected] of [

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import * as connections from '../../../../src/client/api/connections/index.js'
-import {brokerHeaders, useConnections as clients} from '../../../helpers/connections.js'
+import * as connections from '../../../../src/client/api/connections/index.ts'
+import {brokerHeaders, useConnections as clients} from '../../../helpers/connections.ts'
 
 const {servers, open} = clients()
 

@@ -1,10 +1,10 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 
-import {useFakeClock} from '../../../helpers/clock.js'
-import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
-import {createMessages, FakeBroker, type FakeQueue} from '../../../helpers/fake_broker.js'
-import {mockNetwork, omittedQueues} from '../../../helpers/network.js'
-import {run} from '../../../helpers/run.js'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.ts'
+import {createMessages, FakeBroker, type FakeQueue} from '../../../helpers/fake_broker.ts'
+import {mockNetwork, omittedQueues} from '../../../helpers/network.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

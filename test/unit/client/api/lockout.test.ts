@@ -1,10 +1,10 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {toTemporaryName} from '../../../../src/client/api/permissions/marker.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {FakeDirectory, toHashFields} from '../../../helpers/fake_directory.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {absent, toFile} from '../../../helpers/plans.js'
-import {run, runAs} from '../../../helpers/run.js'
+import {toTemporaryName} from '../../../../src/client/api/permissions/marker.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {FakeDirectory, toHashFields} from '../../../helpers/fake_directory.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {absent, toFile} from '../../../helpers/plans.ts'
+import {run, runAs} from '../../../helpers/run.ts'
 
 mockNetwork()
 

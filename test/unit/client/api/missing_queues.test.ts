@@ -1,8 +1,8 @@
 import {beforeEach, expect, it} from 'vitest'
-import {isNotFoundConclusive} from '../../../../src/client/api/queues/single.js'
-import {FakeBroker} from '../../../helpers/fake_broker.js'
-import {connectToMock} from '../../../helpers/mock_client.js'
-import {mockNetwork} from '../../../helpers/network.js'
+import {isNotFoundConclusive} from '../../../../src/client/api/queues/single.ts'
+import {FakeBroker} from '../../../helpers/fake_broker.ts'
+import {connectToMock} from '../../../helpers/mock_client.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
 
 mockNetwork()
 

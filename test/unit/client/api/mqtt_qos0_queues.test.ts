@@ -1,9 +1,9 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {countOf, mqttQos0Type} from '../../../../src/model/queue_counts.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {FakeBroker} from '../../../helpers/fake_broker.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run} from '../../../helpers/run.js'
+import {countOf, mqttQos0Type} from '../../../../src/model/queue_counts.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {FakeBroker} from '../../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

@@ -1,13 +1,13 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import {awaitConsumers} from '../../../../src/client/api/new_consumers.js'
-import {clock} from '../../../../src/lib/clock.js'
-import {ToolError} from '../../../../src/lib/errors.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {createMessages} from '../../../helpers/fake_broker.js'
-import {FakeDirectory} from '../../../helpers/fake_directory.js'
-import {connectToMock} from '../../../helpers/mock_client.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run} from '../../../helpers/run.js'
+import {awaitConsumers} from '../../../../src/client/api/new_consumers.ts'
+import {clock} from '../../../../src/lib/clock.ts'
+import {ToolError} from '../../../../src/lib/errors.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {createMessages} from '../../../helpers/fake_broker.ts'
+import {FakeDirectory} from '../../../helpers/fake_directory.ts'
+import {connectToMock} from '../../../helpers/mock_client.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

@@ -1,9 +1,9 @@
 import {expect, it} from 'vitest'
-import type {ReceivedMessage} from '../../../../src/client/api/messages/index.js'
-import {findRestoreBlocker} from '../../../../src/client/api/messages/losses.js'
-import {mockWhoami} from '../../../helpers/management.js'
-import {connectToMock} from '../../../helpers/mock_client.js'
-import {mockNetwork} from '../../../helpers/network.js'
+import type {ReceivedMessage} from '../../../../src/client/api/messages/index.ts'
+import {findRestoreBlocker} from '../../../../src/client/api/messages/losses.ts'
+import {mockWhoami} from '../../../helpers/management.ts'
+import {connectToMock} from '../../../helpers/mock_client.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
 
 mockNetwork()
 

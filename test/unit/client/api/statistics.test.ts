@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
-import {hasStatistics} from '../../../../src/client/api/statistics.js'
-import {HttpClient} from '../../../../src/client/http/client.js'
+import {hasStatistics} from '../../../../src/client/api/statistics.ts'
+import {HttpClient} from '../../../../src/client/http/client.ts'
 import {
   management,
   mockOverview,
@@ -9,9 +9,9 @@ import {
   notFound,
   origin,
   statisticsProbe,
-} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {createSettings} from '../../../helpers/settings.js'
+} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {createSettings} from '../../../helpers/settings.ts'
 
 mockNetwork()
 

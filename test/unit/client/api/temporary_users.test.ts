@@ -1,13 +1,13 @@
 import {createHash} from 'node:crypto'
 import {beforeEach, describe, expect, it} from 'vitest'
 
-import {isLeftover, toTemporaryName} from '../../../../src/client/api/permissions/marker.js'
-import {listNeeds} from '../../../../src/client/http/needs.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {management, notFound, origin} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {fakeServers} from '../../../helpers/nock_bridge.js'
-import {run, runAs} from '../../../helpers/run.js'
+import {isLeftover, toTemporaryName} from '../../../../src/client/api/permissions/marker.ts'
+import {listNeeds} from '../../../../src/client/http/needs.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {management, notFound, origin} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {fakeServers} from '../../../helpers/nock_bridge.ts'
+import {run, runAs} from '../../../helpers/run.ts'
 
 mockNetwork()
 

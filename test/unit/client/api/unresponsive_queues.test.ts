@@ -1,10 +1,10 @@
 import {expect, it, vi} from 'vitest'
-import {list} from '../../../../src/client/api/queues/listing.js'
-import {queryQueue} from '../../../../src/client/api/queues/single.js'
-import {selectUnresponsive} from '../../../../src/client/api/queues/unresponsive.js'
-import type {Queue} from '../../../../src/model/queue.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {brokerHeaders, useConnections} from '../../../helpers/connections.js'
+import {list} from '../../../../src/client/api/queues/listing.ts'
+import {queryQueue} from '../../../../src/client/api/queues/single.ts'
+import {selectUnresponsive} from '../../../../src/client/api/queues/unresponsive.ts'
+import type {Queue} from '../../../../src/model/queue.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {brokerHeaders, useConnections} from '../../../helpers/connections.ts'
 
 const {servers, open} = useConnections()
 

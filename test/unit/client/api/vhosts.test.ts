@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
-import * as vhosts from '../../../../src/client/api/vhosts/index.js'
-import {brokerHeaders, useConnections} from '../../../helpers/connections.js'
+import * as vhosts from '../../../../src/client/api/vhosts/index.ts'
+import {brokerHeaders, useConnections} from '../../../helpers/connections.ts'
 
 const {servers, open} = useConnections()
 

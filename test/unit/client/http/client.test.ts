@@ -2,9 +2,9 @@ import {connect} from 'node:net'
 import {inspect} from 'node:util'
 
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import {path} from '../../../../src/client/http/path.js'
-import {InvalidName} from '../../../../src/lib/errors.js'
-import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
+import {path} from '../../../../src/client/http/path.ts'
+import {InvalidName} from '../../../../src/lib/errors.ts'
+import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.ts'
 
 const {servers, seen, open, client} = useConnections()
 

@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest'
-import {brokerHeaders, useConnections} from '../../../helpers/connections.js'
+import {brokerHeaders, useConnections} from '../../../helpers/connections.ts'
 
 const {servers, open} = useConnections()
 

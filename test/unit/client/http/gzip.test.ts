@@ -2,7 +2,7 @@ import {gzipSync} from 'node:zlib'
 
 import {describe, expect, it} from 'vitest'
 
-import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
+import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.ts'
 
 const {servers, open} = useConnections()
 const value = {name: 'ä'.repeat(1000)}

@@ -2,12 +2,12 @@ import {rmSync} from 'node:fs'
 import type {ServerOptions} from 'node:https'
 import {join} from 'node:path'
 import {afterAll, describe, expect, it, vi} from 'vitest'
-import {Issuer} from '../../../../src/config/oauth/issuer.js'
+import {Issuer} from '../../../../src/config/oauth/issuer.ts'
 
-import {loadTls} from '../../../../src/config/tls.js'
-import {CertificateAuthority, encryptKey, readPair} from '../../../helpers/certificates.js'
-import {expectToolError, useConnections} from '../../../helpers/connections.js'
-import {createTestContext} from '../../../helpers/context.js'
+import {loadTls} from '../../../../src/config/tls.ts'
+import {CertificateAuthority, encryptKey, readPair} from '../../../helpers/certificates.ts'
+import {expectToolError, useConnections} from '../../../helpers/connections.ts'
+import {createTestContext} from '../../../helpers/context.ts'
 
 const ca = new CertificateAuthority()
 const untrustedCa = new CertificateAuthority()

@@ -1,9 +1,9 @@
 import nock from 'nock'
 import {beforeEach, expect, it} from 'vitest'
 
-import {origin} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run, runAs} from '../../../helpers/run.js'
+import {origin} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run, runAs} from '../../../helpers/run.ts'
 
 mockNetwork()
 

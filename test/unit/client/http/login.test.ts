@@ -2,14 +2,14 @@ import {setImmediate} from 'node:timers/promises'
 
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 
-import {HttpClient} from '../../../../src/client/http/client.js'
-import {Login} from '../../../../src/client/http/login.js'
-import {resolveSettings} from '../../../../src/config/resolve.js'
-import {ConfigError, ignoreStatus, LoginRefused} from '../../../../src/lib/errors.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {brokerHeaders} from '../../../helpers/connections.js'
-import {createTestContext} from '../../../helpers/context.js'
-import {Servers} from '../../../helpers/servers.js'
+import {HttpClient} from '../../../../src/client/http/client.ts'
+import {Login} from '../../../../src/client/http/login.ts'
+import {resolveSettings} from '../../../../src/config/resolve.ts'
+import {ConfigError, ignoreStatus, LoginRefused} from '../../../../src/lib/errors.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {brokerHeaders} from '../../../helpers/connections.ts'
+import {createTestContext} from '../../../helpers/context.ts'
+import {Servers} from '../../../helpers/servers.ts'
 
 beforeEach(() => void useFakeClock())
 

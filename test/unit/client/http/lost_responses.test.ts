@@ -1,13 +1,13 @@
 import type {RequestListener} from 'node:http'
 
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import type {HttpClient} from '../../../../src/client/http/client.js'
-import {recoverChange} from '../../../../src/client/http/unknown_outcomes.js'
-import {clock} from '../../../../src/lib/clock.js'
-import {TimedOut, ToolError, UnknownOutcome} from '../../../../src/lib/errors.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
-import {findUnusedPort} from '../../../helpers/servers.js'
+import type {HttpClient} from '../../../../src/client/http/client.ts'
+import {recoverChange} from '../../../../src/client/http/unknown_outcomes.ts'
+import {clock} from '../../../../src/lib/clock.ts'
+import {TimedOut, ToolError, UnknownOutcome} from '../../../../src/lib/errors.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.ts'
+import {findUnusedPort} from '../../../helpers/servers.ts'
 
 const {servers, open} = useConnections()
 

@@ -1,11 +1,11 @@
 import nock from 'nock'
 import {expect, it} from 'vitest'
 
-import {HttpClient} from '../../../../src/client/http/client.js'
-import {path} from '../../../../src/client/http/path.js'
-import {brokerHeaders} from '../../../helpers/connections.js'
-import {blockNetwork} from '../../../helpers/network.js'
-import {createSettings} from '../../../helpers/settings.js'
+import {HttpClient} from '../../../../src/client/http/client.ts'
+import {path} from '../../../../src/client/http/path.ts'
+import {brokerHeaders} from '../../../helpers/connections.ts'
+import {blockNetwork} from '../../../helpers/network.ts'
+import {createSettings} from '../../../helpers/settings.ts'
 
 blockNetwork()
 

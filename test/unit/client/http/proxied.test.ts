@@ -5,12 +5,12 @@ import type {ServerOptions} from 'node:https'
 
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 
-import {loadTls} from '../../../../src/config/tls.js'
-import {CertificateAuthority, readPair} from '../../../helpers/certificates.js'
-import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
-import {createTestContext} from '../../../helpers/context.js'
-import {startForwardProxy} from '../../../helpers/forward_proxy.js'
-import {findUnusedPort} from '../../../helpers/servers.js'
+import {loadTls} from '../../../../src/config/tls.ts'
+import {CertificateAuthority, readPair} from '../../../helpers/certificates.ts'
+import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.ts'
+import {createTestContext} from '../../../helpers/context.ts'
+import {startForwardProxy} from '../../../helpers/forward_proxy.ts'
+import {findUnusedPort} from '../../../helpers/servers.ts'
 
 const {servers, open} = useConnections()
 const ca = new CertificateAuthority()

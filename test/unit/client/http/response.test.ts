@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-import type {HttpClient} from '../../../../src/client/http/client.js'
-import {HttpError, LoginRefused} from '../../../../src/lib/errors.js'
-import {expectToolError, type StubResponse, useConnections} from '../../../helpers/connections.js'
+import type {HttpClient} from '../../../../src/client/http/client.ts'
+import {HttpError, LoginRefused} from '../../../../src/lib/errors.ts'
+import {expectToolError, type StubResponse, useConnections} from '../../../helpers/connections.ts'
 
 const {seen, client} = useConnections()
 

@@ -2,8 +2,8 @@ import {gzipSync} from 'node:zlib'
 
 import {describe, expect, it} from 'vitest'
 
-import {HttpError} from '../../../../src/lib/errors.js'
-import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
+import {HttpError} from '../../../../src/lib/errors.ts'
+import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.ts'
 
 const {servers, open} = useConnections()
 const megabytes = 30

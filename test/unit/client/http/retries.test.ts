@@ -1,12 +1,12 @@
 import type {RequestListener} from 'node:http'
 
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
-import {clock} from '../../../../src/lib/clock.js'
-import {mapConcurrently} from '../../../../src/lib/parallel.js'
-import {Io} from '../../../../src/output/io.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
-import {findUnusedPort} from '../../../helpers/servers.js'
+import {clock} from '../../../../src/lib/clock.ts'
+import {mapConcurrently} from '../../../../src/lib/parallel.ts'
+import {Io} from '../../../../src/output/io.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.ts'
+import {findUnusedPort} from '../../../helpers/servers.ts'
 
 const {servers, open} = useConnections()
 

@@ -1,12 +1,12 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import type {HttpClient} from '../../../../src/client/http/client.js'
-import {RetryDelays} from '../../../../src/client/http/delays.js'
-import {AlreadyApplied} from '../../../../src/client/http/guards.js'
-import {runCheck, untilWritten, writeIf} from '../../../../src/client/http/revalidation.js'
-import {clock} from '../../../../src/lib/clock.js'
-import {mapConcurrently} from '../../../../src/lib/parallel.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
+import type {HttpClient} from '../../../../src/client/http/client.ts'
+import {RetryDelays} from '../../../../src/client/http/delays.ts'
+import {AlreadyApplied} from '../../../../src/client/http/guards.ts'
+import {runCheck, untilWritten, writeIf} from '../../../../src/client/http/revalidation.ts'
+import {clock} from '../../../../src/lib/clock.ts'
+import {mapConcurrently} from '../../../../src/lib/parallel.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.ts'
 
 const {servers, open} = useConnections()
 

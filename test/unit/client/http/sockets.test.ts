@@ -3,9 +3,9 @@ import type {Socket} from 'node:net'
 
 import {describe, expect, it, vi} from 'vitest'
 
-import {TimedOut} from '../../../../src/lib/errors.js'
-import {useFakeClock, waitForDiagnostic} from '../../../helpers/clock.js'
-import {expectToolError, useConnections} from '../../../helpers/connections.js'
+import {TimedOut} from '../../../../src/lib/errors.ts'
+import {useFakeClock, waitForDiagnostic} from '../../../helpers/clock.ts'
+import {expectToolError, useConnections} from '../../../helpers/connections.ts'
 
 const {servers, open} = useConnections()
 const head = 'HTTP/1.1 200 OK\r\ncontent-type: application/json\r\n'

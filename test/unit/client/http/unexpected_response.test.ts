@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {management} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run} from '../../../helpers/run.js'
+import {management} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

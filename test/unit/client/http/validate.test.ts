@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {UnexpectedResponse} from '../../../../src/lib/errors.js'
-import {expectToolError, useConnections} from '../../../helpers/connections.js'
+import {UnexpectedResponse} from '../../../../src/lib/errors.ts'
+import {expectToolError, useConnections} from '../../../helpers/connections.ts'
 
 const {client} = useConnections()
 

@@ -1,8 +1,8 @@
 import {parse, stringify} from 'smol-toml'
 import {describe, expect, it} from 'vitest'
-import {type ProfileValue, removeProfile, upsertProfile} from '../../../../src/config/file/edits.js'
-import {scanStatements} from '../../../../src/config/file/statements.js'
-import {ToolError} from '../../../../src/lib/errors.js'
+import {type ProfileValue, removeProfile, upsertProfile} from '../../../../src/config/file/edits.ts'
+import {scanStatements} from '../../../../src/config/file/statements.ts'
+import {ToolError} from '../../../../src/lib/errors.ts'
 
 /** Makes numbers that look random but are the same in each run. */
 function drawing(seed: number) {

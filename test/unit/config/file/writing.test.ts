@@ -13,9 +13,9 @@ import {
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
-import {rewriteFile} from '../../../../src/config/file/writing.js'
-import {Shutdown} from '../../../../src/output/signals.js'
-import {writeTemporaryFile} from '../../../helpers/stub_broker.js'
+import {rewriteFile} from '../../../../src/config/file/writing.ts'
+import {Shutdown} from '../../../../src/output/signals.ts'
+import {writeTemporaryFile} from '../../../helpers/stub_broker.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'rmqctl-writing-'))
 afterAll(() => rmSync(directory, {recursive: true}))

@@ -2,7 +2,7 @@ import {readFileSync} from 'node:fs'
 
 import {describe, expect, it} from 'vitest'
 
-import {IniError, parseIni, readSection} from '../../../../src/config/rabbitmqadmin/ini.js'
+import {IniError, parseIni, readSection} from '../../../../src/config/rabbitmqadmin/ini.ts'
 
 type Sections = Record<string, Record<string, string> | null>
 /** Written by test/data/ini.py. */

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
-import {formatAddressTuple, parseAddress} from '../../../../src/lib/erlang/address.js'
-import {tuple} from '../../output/terms.js'
+import {formatAddressTuple, parseAddress} from '../../../../src/lib/erlang/address.ts'
+import {tuple} from '../../output/terms.ts'
 
 describe('an address', () => {
   for (const [text, ...elements] of [

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-import {decodeTerm, encodeTerm} from '../../../../src/lib/erlang/external_term.js'
-import {parseLiteralTerm} from '../../../../src/lib/erlang/parse.js'
-import {prettyPrint} from '../../../../src/lib/erlang/print.js'
+import {decodeTerm, encodeTerm} from '../../../../src/lib/erlang/external_term.ts'
+import {parseLiteralTerm} from '../../../../src/lib/erlang/parse.ts'
+import {prettyPrint} from '../../../../src/lib/erlang/print.ts'
 
 /** Written by `term_to_binary` of Erlang/OTP 27. */
 const written: Array<[text: string, hex: string]> = [

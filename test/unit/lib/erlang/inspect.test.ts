@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-import {inspect} from '../../../../src/lib/erlang/inspect.js'
-import {atomMap, type Term} from '../../../../src/lib/erlang/term.js'
-import {atom, float, map, pair, range, tuple} from '../../output/terms.js'
+import {inspect} from '../../../../src/lib/erlang/inspect.ts'
+import {atomMap, type Term} from '../../../../src/lib/erlang/term.ts'
+import {atom, float, map, pair, range, tuple} from '../../output/terms.ts'
 
 const cases: [Term, string][] = [
   ['plain é日', '"plain é日"'],

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {charlistsToBinaries, getProplistValue, parseTerm, termToString} from '../../../../src/lib/erlang/parse.js'
-import {prettyPrint} from '../../../../src/lib/erlang/print.js'
-import {Atom, Float, Tuple} from '../../../../src/lib/erlang/term.js'
+import {charlistsToBinaries, getProplistValue, parseTerm, termToString} from '../../../../src/lib/erlang/parse.ts'
+import {prettyPrint} from '../../../../src/lib/erlang/print.ts'
+import {Atom, Float, Tuple} from '../../../../src/lib/erlang/term.ts'
 
 describe('an Erlang term, parsed and printed again', () => {
   for (const text of [

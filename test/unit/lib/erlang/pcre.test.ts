@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {compilePcre} from '../../../../src/lib/erlang/pcre.js'
-import {compileBytePatterns} from '../../../../src/model/byte_pattern.js'
+import {compilePcre} from '../../../../src/lib/erlang/pcre.ts'
+import {compileBytePatterns} from '../../../../src/model/byte_pattern.ts'
 
 describe('an Erlang regular expression', () => {
   for (const [pattern, matching, other] of [

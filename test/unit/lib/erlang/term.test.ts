@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {amqpTable, atoms, Float, propertyList, toAtomTuples} from '../../../../src/lib/erlang/term.js'
-import type {JsonObject} from '../../../../src/lib/json.js'
-import {formatCell} from '../../../../src/output/cell.js'
-import {atom, map, tuple} from '../../output/terms.js'
+import {amqpTable, atoms, Float, propertyList, toAtomTuples} from '../../../../src/lib/erlang/term.ts'
+import type {JsonObject} from '../../../../src/lib/json.ts'
+import {formatCell} from '../../../../src/output/cell.ts'
+import {atom, map, tuple} from '../../output/terms.ts'
 
 describe('amqpTable', () => {
   it('gives each value the type that the API has lost', () => {

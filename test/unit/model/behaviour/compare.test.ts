@@ -1,10 +1,10 @@
 import {describe, expect, it} from 'vitest'
-import type {JsonObject} from '../../../../src/lib/json.js'
-import type {BehaviourChange} from '../../../../src/model/behaviour/change.js'
-import {compareDeclarations, type QueueActivity} from '../../../../src/model/behaviour/clients.js'
-import {compareBehaviour, compareSettings} from '../../../../src/model/behaviour/compare.js'
-import type {QueueState} from '../../../../src/model/behaviour/settings.js'
-import {createPolicy, createQueue, createState, listLossyFeatures} from './queues.js'
+import type {JsonObject} from '../../../../src/lib/json.ts'
+import type {BehaviourChange} from '../../../../src/model/behaviour/change.ts'
+import {compareDeclarations, type QueueActivity} from '../../../../src/model/behaviour/clients.ts'
+import {compareBehaviour, compareSettings} from '../../../../src/model/behaviour/compare.ts'
+import type {QueueState} from '../../../../src/model/behaviour/settings.ts'
+import {createPolicy, createQueue, createState, listLossyFeatures} from './queues.ts'
 
 const shop = {name: 'shop', product: '', user: 'web', host: '', connections: ['c']}
 const idle: QueueActivity = {

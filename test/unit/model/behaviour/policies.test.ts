@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
-import {compareSettings} from '../../../../src/model/behaviour/compare.js'
-import {derivePreservingPolicies} from '../../../../src/model/behaviour/policies.js'
-import type {QueueDefinition} from '../../../../src/model/behaviour/settings.js'
-import type {NamedPolicy} from '../../../../src/model/policy.js'
-import {createPolicy, createQueue, createState, listLossyFeatures} from './queues.js'
+import {compareSettings} from '../../../../src/model/behaviour/compare.ts'
+import {derivePreservingPolicies} from '../../../../src/model/behaviour/policies.ts'
+import type {QueueDefinition} from '../../../../src/model/behaviour/settings.ts'
+import type {NamedPolicy} from '../../../../src/model/policy.ts'
+import {createPolicy, createQueue, createState, listLossyFeatures} from './queues.ts'
 
 interface Vhost {
   version?: string

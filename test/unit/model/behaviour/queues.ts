@@ -1,9 +1,9 @@
-import type {JsonObject} from '../../../../src/lib/json.js'
-import type {QueueDefinition, QueueState} from '../../../../src/model/behaviour/settings.js'
-import type {NamedPolicy} from '../../../../src/model/policy.js'
-import {findChangeRisks} from '../../../../src/model/risks/changes.js'
-import {isExempt} from '../../../../src/model/risks/exemptions.js'
-import {VhostState} from '../../../../src/model/vhost_state.js'
+import type {JsonObject} from '../../../../src/lib/json.ts'
+import type {QueueDefinition, QueueState} from '../../../../src/model/behaviour/settings.ts'
+import type {NamedPolicy} from '../../../../src/model/policy.ts'
+import {findChangeRisks} from '../../../../src/model/risks/changes.ts'
+import {isExempt} from '../../../../src/model/risks/exemptions.ts'
+import {VhostState} from '../../../../src/model/vhost_state.ts'
 
 export const createQueue = (type: string, args: JsonObject = {}, name = 'q'): QueueDefinition => ({
   name,

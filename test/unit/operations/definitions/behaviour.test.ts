@@ -1,10 +1,10 @@
 import {describe, expect, it} from 'vitest'
 
-import {useFakeClock} from '../../../helpers/clock.js'
-import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
-import {FakeBroker} from '../../../helpers/fake_broker.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run} from '../../../helpers/run.js'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.ts'
+import {FakeBroker} from '../../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

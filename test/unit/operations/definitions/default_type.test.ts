@@ -1,11 +1,11 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {buildUndoDefinitions} from '../../../../src/operations/definitions/apply/undo.js'
-import {listNeeds} from '../../../../src/operations/definitions/plan/plan.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {FakeDirectory} from '../../../helpers/fake_directory.js'
-import {connectToMock} from '../../../helpers/mock_client.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {absent, planDefinitions} from '../../../helpers/plans.js'
+import {buildUndoDefinitions} from '../../../../src/operations/definitions/apply/undo.ts'
+import {listNeeds} from '../../../../src/operations/definitions/plan/plan.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {FakeDirectory} from '../../../helpers/fake_directory.ts'
+import {connectToMock} from '../../../helpers/mock_client.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {absent, planDefinitions} from '../../../helpers/plans.ts'
 
 mockNetwork()
 

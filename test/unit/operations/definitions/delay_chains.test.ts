@@ -1,11 +1,11 @@
 import {beforeEach, expect, it, onTestFinished, vi} from 'vitest'
-import {Retention} from '../../../../src/model/retention.js'
-import {Routing} from '../../../../src/model/routing.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {FakeBroker} from '../../../helpers/fake_broker.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {absent, createPolicy, planDefinitions, toFile} from '../../../helpers/plans.js'
-import {run} from '../../../helpers/run.js'
+import {Retention} from '../../../../src/model/retention.ts'
+import {Routing} from '../../../../src/model/routing.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {FakeBroker} from '../../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {absent, createPolicy, planDefinitions, toFile} from '../../../helpers/plans.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

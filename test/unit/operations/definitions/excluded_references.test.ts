@@ -1,8 +1,8 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
-import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run, runAs} from '../../../helpers/run.js'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.ts'
+import {createMessages, FakeBroker} from '../../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run, runAs} from '../../../helpers/run.ts'
 
 mockNetwork()
 let broker: FakeBroker

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {mockNetwork} from '../../../helpers/network.js'
-import {toFile} from '../../../helpers/plans.js'
-import {createJournal} from '../../../helpers/replacement.js'
-import {run} from '../../../helpers/run.js'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {toFile} from '../../../helpers/plans.ts'
+import {createJournal} from '../../../helpers/replacement.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

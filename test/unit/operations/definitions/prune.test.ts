@@ -1,10 +1,10 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {ItemFilter} from '../../../../src/operations/definitions/plan/item_filter.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {FakeDirectory, fullAccess} from '../../../helpers/fake_directory.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {absent, createPolicy, planDefinitions, toFile} from '../../../helpers/plans.js'
-import {run} from '../../../helpers/run.js'
+import {ItemFilter} from '../../../../src/operations/definitions/plan/item_filter.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {FakeDirectory, fullAccess} from '../../../helpers/fake_directory.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {absent, createPolicy, planDefinitions, toFile} from '../../../helpers/plans.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

@@ -1,10 +1,10 @@
 import {beforeEach, expect, it} from 'vitest'
-import {quorumRefreshMs} from '../../../../src/operations/state/counts.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
-import {accessRefused, createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run} from '../../../helpers/run.js'
+import {quorumRefreshMs} from '../../../../src/operations/state/counts.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.ts'
+import {accessRefused, createMessages, FakeBroker} from '../../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

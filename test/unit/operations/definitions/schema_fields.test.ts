@@ -1,10 +1,10 @@
 import {describe, expect, it} from 'vitest'
-import {HttpError} from '../../../../src/lib/errors.js'
-import type {Json, JsonObject} from '../../../../src/lib/json.js'
-import type {kinds} from '../../../../src/operations/definitions/kinds/index.js'
-import {toDesiredState} from '../../../../src/operations/definitions/load/reader.js'
-import {schema} from '../../../../src/operations/definitions/load/schema.js'
-import {Redactor} from '../../../../src/output/redactor.js'
+import {HttpError} from '../../../../src/lib/errors.ts'
+import type {Json, JsonObject} from '../../../../src/lib/json.ts'
+import type {kinds} from '../../../../src/operations/definitions/kinds/index.ts'
+import {toDesiredState} from '../../../../src/operations/definitions/load/reader.ts'
+import {schema} from '../../../../src/operations/definitions/load/schema.ts'
+import {Redactor} from '../../../../src/output/redactor.ts'
 
 interface Schema {
   $ref?: string

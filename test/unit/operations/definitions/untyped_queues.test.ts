@@ -1,7 +1,7 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {FakeDirectory} from '../../../helpers/fake_directory.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {planDefinitions} from '../../../helpers/plans.js'
+import {FakeDirectory} from '../../../helpers/fake_directory.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {planDefinitions} from '../../../helpers/plans.ts'
 
 mockNetwork()
 

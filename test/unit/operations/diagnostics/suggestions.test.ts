@@ -1,8 +1,8 @@
 import {expect, it} from 'vitest'
-import {failureScenarios} from '../../../../scripts/demo/failure_scenarios.js'
-import {healthRules} from '../../../../src/operations/diagnostics/health/index.js'
-import {interruptionRules} from '../../../../src/operations/replace/interrupted.js'
-import {unstagedFindings} from '../../../helpers/unstaged_findings.js'
+import {failureScenarios} from '../../../../scripts/demo/failure_scenarios.ts'
+import {healthRules} from '../../../../src/operations/diagnostics/health/index.ts'
+import {interruptionRules} from '../../../../src/operations/replace/interrupted.ts'
+import {unstagedFindings} from '../../../helpers/unstaged_findings.ts'
 
 /** The files that wait for the finding of a rule on a broker, and run its command. */
 const testFiles: Record<string, string> = {

@@ -6,8 +6,8 @@ import {
   isKnownVersion,
   knownSeries,
   minErlangVersion,
-} from '../../../../src/operations/diagnostics/upgrade/versions.js'
-import {pages} from '../../../helpers/pages.js'
+} from '../../../../src/operations/diagnostics/upgrade/versions.ts'
+import {pages} from '../../../helpers/pages.ts'
 
 describe('the upgrade path', () => {
   const paths: Array<[string, string, string[] | undefined]> = [

@@ -1,10 +1,10 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {quorumRefreshMs} from '../../../../src/operations/state/counts.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {quorum} from '../../../helpers/replacement.js'
-import {run} from '../../../helpers/run.js'
+import {quorumRefreshMs} from '../../../../src/operations/state/counts.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {createMessages, FakeBroker} from '../../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {quorum} from '../../../helpers/replacement.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

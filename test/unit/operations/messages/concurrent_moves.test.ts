@@ -1,9 +1,9 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import {generateMoveName} from '../../../../src/operations/temporary.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run} from '../../../helpers/run.js'
+import {generateMoveName} from '../../../../src/operations/temporary.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {createMessages, FakeBroker} from '../../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

@@ -1,11 +1,11 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {clock} from '../../../../src/lib/clock.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
-import {createMessages, FakeBroker, type FakeQueue} from '../../../helpers/fake_broker.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {quorum} from '../../../helpers/replacement.js'
-import {run} from '../../../helpers/run.js'
+import {clock} from '../../../../src/lib/clock.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.ts'
+import {createMessages, FakeBroker, type FakeQueue} from '../../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {quorum} from '../../../helpers/replacement.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

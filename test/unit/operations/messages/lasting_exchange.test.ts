@@ -1,11 +1,11 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {findLastingExchanges, listLastingNames} from '../../../../src/model/lasting_exchanges.js'
-import {Routing} from '../../../../src/model/routing.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
-import {accessRefused, createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run, runAs} from '../../../helpers/run.js'
+import {findLastingExchanges, listLastingNames} from '../../../../src/model/lasting_exchanges.ts'
+import {Routing} from '../../../../src/model/routing.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.ts'
+import {accessRefused, createMessages, FakeBroker} from '../../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run, runAs} from '../../../helpers/run.ts'
 
 mockNetwork()
 

@@ -1,9 +1,9 @@
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
-import {Io} from '../../../../src/output/io.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run, withStreams} from '../../../helpers/run.js'
+import {Io} from '../../../../src/output/io.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {createMessages, FakeBroker} from '../../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run, withStreams} from '../../../helpers/run.ts'
 
 mockNetwork()
 

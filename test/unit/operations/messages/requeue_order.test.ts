@@ -1,9 +1,9 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 
-import {useFakeClock} from '../../../helpers/clock.js'
-import {management, mockOverview, notFound} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run} from '../../../helpers/run.js'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {management, mockOverview, notFound} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 beforeEach(() => void useFakeClock({minSleepMs: 1000}))

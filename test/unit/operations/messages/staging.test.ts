@@ -1,10 +1,10 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {generateMoveName} from '../../../../src/operations/temporary.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {accessRefused, createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {quorum} from '../../../helpers/replacement.js'
-import {run} from '../../../helpers/run.js'
+import {generateMoveName} from '../../../../src/operations/temporary.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {accessRefused, createMessages, FakeBroker} from '../../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {quorum} from '../../../helpers/replacement.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

@@ -1,8 +1,8 @@
 import {expect, it} from 'vitest'
 
-import {checksumOf, findVerified} from '../../../../src/operations/replace/journal.js'
-import {ReplacementRun} from '../../../../src/operations/replace/run.js'
-import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
+import {checksumOf, findVerified} from '../../../../src/operations/replace/journal.ts'
+import {ReplacementRun} from '../../../../src/operations/replace/run.ts'
+import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.ts'
 
 const {servers, open} = useConnections()
 

@@ -1,14 +1,14 @@
 import {randomBytes, randomUUID} from 'node:crypto'
 import {brotliCompressSync} from 'node:zlib'
 import {beforeEach, expect, it} from 'vitest'
-import {isVerified, type Journal, listJournals} from '../../../../src/operations/replace/journal.js'
-import {ReplacementRun} from '../../../../src/operations/replace/run.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {FakeDirectory} from '../../../helpers/fake_directory.js'
-import {connectToMock} from '../../../helpers/mock_client.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {planDefinitions} from '../../../helpers/plans.js'
-import {classic, createItem, createJournal, quorum} from '../../../helpers/replacement.js'
+import {isVerified, type Journal, listJournals} from '../../../../src/operations/replace/journal.ts'
+import {ReplacementRun} from '../../../../src/operations/replace/run.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {FakeDirectory} from '../../../helpers/fake_directory.ts'
+import {connectToMock} from '../../../helpers/mock_client.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {planDefinitions} from '../../../helpers/plans.ts'
+import {classic, createItem, createJournal, quorum} from '../../../helpers/replacement.ts'
 
 mockNetwork()
 

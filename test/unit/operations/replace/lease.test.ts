@@ -1,12 +1,12 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import {HttpClient} from '../../../../src/client/http/client.js'
-import {LeaseLostError} from '../../../../src/operations/replace/errors.js'
-import {Lease, waitForLeaseRelease} from '../../../../src/operations/replace/lease.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {FakeBroker, type FakeQueue} from '../../../helpers/fake_broker.js'
-import {origin} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {createSettings} from '../../../helpers/settings.js'
+import {HttpClient} from '../../../../src/client/http/client.ts'
+import {LeaseLostError} from '../../../../src/operations/replace/errors.ts'
+import {Lease, waitForLeaseRelease} from '../../../../src/operations/replace/lease.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {FakeBroker, type FakeQueue} from '../../../helpers/fake_broker.ts'
+import {origin} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {createSettings} from '../../../helpers/settings.ts'
 
 mockNetwork()
 

@@ -1,30 +1,30 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import {ToolError} from '../../../../src/lib/errors.js'
-import {LeftoverMessagesError} from '../../../../src/operations/replace/errors.js'
-import type {ReplacementItem} from '../../../../src/operations/replace/item.js'
-import {raiseDeliveryLimits} from '../../../../src/operations/replace/queues/delivery_limits.js'
+import {ToolError} from '../../../../src/lib/errors.ts'
+import {LeftoverMessagesError} from '../../../../src/operations/replace/errors.ts'
+import type {ReplacementItem} from '../../../../src/operations/replace/item.ts'
+import {raiseDeliveryLimits} from '../../../../src/operations/replace/queues/delivery_limits.ts'
 import {
   confirmQuorumQueuesEmpty,
   discardUnavailableQueues,
   drainOldQueues,
-} from '../../../../src/operations/replace/queues/drain.js'
-import {QueueGroup, toReplacement} from '../../../../src/operations/replace/queues/group.js'
-import {inspectQueues, refreshQueues} from '../../../../src/operations/replace/queues/inspect.js'
-import {createPublisherCheck} from '../../../../src/operations/replace/queues/publishers.js'
-import {restoreQueues} from '../../../../src/operations/replace/queues/restore.js'
-import {rollBackQueues} from '../../../../src/operations/replace/queues/rollback.js'
-import {ShovelScheduler} from '../../../../src/operations/replace/queues/shovel_scheduler.js'
-import {swapQueues, TemporaryQueueNeededError} from '../../../../src/operations/replace/queues/swap.js'
-import {clearTemporaryPolicies} from '../../../../src/operations/replace/queues/temporary_policy.js'
+} from '../../../../src/operations/replace/queues/drain.ts'
+import {QueueGroup, toReplacement} from '../../../../src/operations/replace/queues/group.ts'
+import {inspectQueues, refreshQueues} from '../../../../src/operations/replace/queues/inspect.ts'
+import {createPublisherCheck} from '../../../../src/operations/replace/queues/publishers.ts'
+import {restoreQueues} from '../../../../src/operations/replace/queues/restore.ts'
+import {rollBackQueues} from '../../../../src/operations/replace/queues/rollback.ts'
+import {ShovelScheduler} from '../../../../src/operations/replace/queues/shovel_scheduler.ts'
+import {swapQueues, TemporaryQueueNeededError} from '../../../../src/operations/replace/queues/swap.ts'
+import {clearTemporaryPolicies} from '../../../../src/operations/replace/queues/temporary_policy.ts'
 import {
   createTemporaryQueues,
   deleteTemporaryQueues,
-} from '../../../../src/operations/replace/queues/temporary_queue.js'
-import {ReplacementRun} from '../../../../src/operations/replace/run.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
-import {connectToMock} from '../../../helpers/mock_client.js'
-import {mockNetwork} from '../../../helpers/network.js'
+} from '../../../../src/operations/replace/queues/temporary_queue.ts'
+import {ReplacementRun} from '../../../../src/operations/replace/run.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {createMessages, FakeBroker} from '../../../helpers/fake_broker.ts'
+import {connectToMock} from '../../../helpers/mock_client.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
 import {
   classic,
   createItem,
@@ -32,7 +32,7 @@ import {
   createPublishStatistics,
   quorum,
   temporary,
-} from '../../../helpers/replacement.js'
+} from '../../../helpers/replacement.ts'
 
 mockNetwork()
 

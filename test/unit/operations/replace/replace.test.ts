@@ -1,24 +1,24 @@
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
-import {HttpClient} from '../../../../src/client/http/client.js'
-import {clock} from '../../../../src/lib/clock.js'
-import type {ToolError} from '../../../../src/lib/errors.js'
+import {HttpClient} from '../../../../src/client/http/client.ts'
+import {clock} from '../../../../src/lib/clock.ts'
+import type {ToolError} from '../../../../src/lib/errors.ts'
 import {
   IncompleteReplacementError,
   LeaseLostError,
   LeftoverMessagesError,
-} from '../../../../src/operations/replace/errors.js'
-import {type ReplaceOptions, replaceAll} from '../../../../src/operations/replace/index.js'
-import type {ReplacementItem} from '../../../../src/operations/replace/item.js'
-import {temporaryObjectName} from '../../../../src/operations/temporary.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {createTestContext} from '../../../helpers/context.js'
-import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
-import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
-import {origin} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {createPublishStatistics} from '../../../helpers/replacement.js'
-import {run} from '../../../helpers/run.js'
-import {createSettings} from '../../../helpers/settings.js'
+} from '../../../../src/operations/replace/errors.ts'
+import {type ReplaceOptions, replaceAll} from '../../../../src/operations/replace/index.ts'
+import type {ReplacementItem} from '../../../../src/operations/replace/item.ts'
+import {temporaryObjectName} from '../../../../src/operations/temporary.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {createTestContext} from '../../../helpers/context.ts'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.ts'
+import {createMessages, FakeBroker} from '../../../helpers/fake_broker.ts'
+import {origin} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {createPublishStatistics} from '../../../helpers/replacement.ts'
+import {run} from '../../../helpers/run.ts'
+import {createSettings} from '../../../helpers/settings.ts'
 
 mockNetwork()
 

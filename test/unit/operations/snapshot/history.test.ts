@@ -1,9 +1,9 @@
 import {describe, expect, it, onTestFinished} from 'vitest'
-import {HttpClient} from '../../../../src/client/http/client.js'
-import {Login} from '../../../../src/client/http/login.js'
-import {addQueueHistories, type QueueSnapshot} from '../../../../src/operations/snapshot/history.js'
-import {brokerHeaders} from '../../../helpers/connections.js'
-import {Servers} from '../../../helpers/servers.js'
+import {HttpClient} from '../../../../src/client/http/client.ts'
+import {Login} from '../../../../src/client/http/login.ts'
+import {addQueueHistories, type QueueSnapshot} from '../../../../src/operations/snapshot/history.ts'
+import {brokerHeaders} from '../../../helpers/connections.ts'
+import {Servers} from '../../../helpers/servers.ts'
 
 const vhost = 'orders'
 const listing = [

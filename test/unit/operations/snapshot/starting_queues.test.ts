@@ -1,9 +1,9 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
 
-import {clock} from '../../../../src/lib/clock.js'
-import {ToolError} from '../../../../src/lib/errors.js'
-import {listSettledQueues} from '../../../../src/operations/snapshot/starting_queues.js'
-import {useFakeClock} from '../../../helpers/clock.js'
+import {clock} from '../../../../src/lib/clock.ts'
+import {ToolError} from '../../../../src/lib/errors.ts'
+import {listSettledQueues} from '../../../../src/operations/snapshot/starting_queues.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
 
 const client = {remainingMs: Number.POSITIVE_INFINITY}
 const running = {vhost: '/', name: 'orders', type: 'quorum', state: 'running', online: ['rabbit@one']}

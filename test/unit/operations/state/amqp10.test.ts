@@ -1,6 +1,6 @@
 import {describe, expect, it, vi} from 'vitest'
-import {HttpClient} from '../../../../src/client/http/client.js'
-import {listAmqp10Vhosts} from '../../../../src/operations/state/amqp10.js'
+import {HttpClient} from '../../../../src/client/http/client.ts'
+import {listAmqp10Vhosts} from '../../../../src/operations/state/amqp10.ts'
 import {
   management,
   mockDisabledStatistics,
@@ -8,9 +8,9 @@ import {
   mockWhoami,
   origin,
   statisticsProbe,
-} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {createSettings} from '../../../helpers/settings.js'
+} from '../../../helpers/management.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {createSettings} from '../../../helpers/settings.ts'
 
 mockNetwork()
 

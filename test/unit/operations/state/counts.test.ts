@@ -1,19 +1,19 @@
 import {beforeEach, expect, it} from 'vitest'
-import type {HttpClient} from '../../../../src/client/http/client.js'
-import {clock} from '../../../../src/lib/clock.js'
-import {QueueUnavailable} from '../../../../src/model/queue_counts.js'
-import {findNonEmptyQueue} from '../../../../src/operations/migrate/progress.js'
+import type {HttpClient} from '../../../../src/client/http/client.ts'
+import {clock} from '../../../../src/lib/clock.ts'
+import {QueueUnavailable} from '../../../../src/model/queue_counts.ts'
+import {findNonEmptyQueue} from '../../../../src/operations/migrate/progress.ts'
 import {
   fetchCountIfKnown,
   fetchDepth,
   fetchMessageBytes,
   fetchVolumes,
-} from '../../../../src/operations/state/counts.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {FakeDirectory} from '../../../helpers/fake_directory.js'
-import {connectToMock} from '../../../helpers/mock_client.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run} from '../../../helpers/run.js'
+} from '../../../../src/operations/state/counts.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {FakeDirectory} from '../../../helpers/fake_directory.ts'
+import {connectToMock} from '../../../helpers/mock_client.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

@@ -1,11 +1,11 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import {ignoreError, ToolError} from '../../../../src/lib/errors.js'
-import {removeOrphanedQueue} from '../../../../src/operations/state/orphaned_queue.js'
-import {useFakeClock} from '../../../helpers/clock.js'
-import {accessRefused, FakeBroker, type FakeQueue} from '../../../helpers/fake_broker.js'
-import {connectToMock} from '../../../helpers/mock_client.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {quorum} from '../../../helpers/replacement.js'
+import {ignoreError, ToolError} from '../../../../src/lib/errors.ts'
+import {removeOrphanedQueue} from '../../../../src/operations/state/orphaned_queue.ts'
+import {useFakeClock} from '../../../helpers/clock.ts'
+import {accessRefused, FakeBroker, type FakeQueue} from '../../../helpers/fake_broker.ts'
+import {connectToMock} from '../../../helpers/mock_client.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {quorum} from '../../../helpers/replacement.ts'
 
 mockNetwork()
 

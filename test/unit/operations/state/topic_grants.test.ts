@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-import {FakeDirectory} from '../../../helpers/fake_directory.js'
-import {mockNetwork} from '../../../helpers/network.js'
-import {run} from '../../../helpers/run.js'
+import {FakeDirectory} from '../../../helpers/fake_directory.ts'
+import {mockNetwork} from '../../../helpers/network.ts'
+import {run} from '../../../helpers/run.ts'
 
 mockNetwork()
 

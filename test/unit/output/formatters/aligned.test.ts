@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import {type Columns, displayAs, fields} from '../../../../src/output/columns.js'
-import {formatRows, formatValue} from '../../../../src/output/formatters/aligned.js'
-import type {FormatOptions} from '../../../../src/output/formatters/formatter.js'
-import {atom, float, map, row, terminalOptions, unsafeText} from '../terms.js'
+import {type Columns, displayAs, fields} from '../../../../src/output/columns.ts'
+import {formatRows, formatValue} from '../../../../src/output/formatters/aligned.ts'
+import type {FormatOptions} from '../../../../src/output/formatters/formatter.ts'
+import {atom, float, map, row, terminalOptions, unsafeText} from '../terms.ts'
 
 const list = [
   row({name: '日本 queue', messages: 12, state: atom('running')}),

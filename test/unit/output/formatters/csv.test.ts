@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-import type {Row, Term} from '../../../../src/lib/erlang/term.js'
-import {formatRows, formatValue} from '../../../../src/output/formatters/csv.js'
-import {atom, float, longstr, map, pair, pipeOptions, row, terminalOptions, tuple} from '../terms.js'
+import type {Row, Term} from '../../../../src/lib/erlang/term.ts'
+import {formatRows, formatValue} from '../../../../src/output/formatters/csv.ts'
+import {atom, float, longstr, map, pair, pipeOptions, row, terminalOptions, tuple} from '../terms.ts'
 
 const values: [Term, string][] = [
   [[], '\r\n\r\n\n'],

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-import {atomMap, type Term} from '../../../../src/lib/erlang/term.js'
-import {formatRows, formatValue} from '../../../../src/output/formatters/erlang.js'
-import {atom, longstr, map, pair, pipeOptions, range, row, tuple} from '../terms.js'
+import {atomMap, type Term} from '../../../../src/lib/erlang/term.ts'
+import {formatRows, formatValue} from '../../../../src/output/formatters/erlang.ts'
+import {atom, longstr, map, pair, pipeOptions, range, row, tuple} from '../terms.ts'
 
 const cases: [Term, string][] = [
   [[], '[]\n'],

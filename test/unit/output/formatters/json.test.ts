@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
-import type {Row, Term} from '../../../../src/lib/erlang/term.js'
-import {formatRows, formatValue} from '../../../../src/output/formatters/json.js'
-import {formatRows as streamRows, formatValue as streamValue} from '../../../../src/output/formatters/json_stream.js'
-import {atom, float, longstr, map, pair, pipeOptions, row, terminalOptions, tuple, unsafeText} from '../terms.js'
+import type {Row, Term} from '../../../../src/lib/erlang/term.ts'
+import {formatRows, formatValue} from '../../../../src/output/formatters/json.ts'
+import {formatRows as streamRows, formatValue as streamValue} from '../../../../src/output/formatters/json_stream.ts'
+import {atom, float, longstr, map, pair, pipeOptions, row, terminalOptions, tuple, unsafeText} from '../terms.ts'
 
 const lists: [Row[], string][] = [
   [[], '[\n]\n'],

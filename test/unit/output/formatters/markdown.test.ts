@@ -1,6 +1,6 @@
 import {expect, it} from 'vitest'
 
-import {formatCodeBlock, formatRows, formatValue} from '../../../../src/output/formatters/markdown.js'
+import {formatCodeBlock, formatRows, formatValue} from '../../../../src/output/formatters/markdown.ts'
 
 it('markdown prints rows as a table, and escapes markup', () => {
   const all = [

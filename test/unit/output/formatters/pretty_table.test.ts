@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
-import {formatRows, formatValue} from '../../../../src/output/formatters/pretty_table.js'
-import {atom, float, map, pipeOptions, row, terminalOptions, tuple, unsafeText} from '../terms.js'
+import {formatRows, formatValue} from '../../../../src/output/formatters/pretty_table.ts'
+import {atom, float, map, pipeOptions, row, terminalOptions, tuple, unsafeText} from '../terms.ts'
 
 const text = (...lines: string[]) => `${lines.join('\n')}\n`
 

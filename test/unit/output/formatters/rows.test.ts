@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {formatterNames, loadFormatter} from '../../../../src/output/formatters/index.js'
-import {pipeOptions, row} from '../terms.js'
+import {formatterNames, loadFormatter} from '../../../../src/output/formatters/index.ts'
+import {pipeOptions, row} from '../terms.ts'
 
 const list = ['first', 'second', 'third'].map((name, messages) => row({name, messages}))
 

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-import type {Term} from '../../../../src/lib/erlang/term.js'
-import {formatRows, formatValue} from '../../../../src/output/formatters/table.js'
-import {atom, float, longstr, map, pair, pipeOptions, row, terminalOptions, tuple, unsafeText} from '../terms.js'
+import type {Term} from '../../../../src/lib/erlang/term.ts'
+import {formatRows, formatValue} from '../../../../src/output/formatters/table.ts'
+import {atom, float, longstr, map, pair, pipeOptions, row, terminalOptions, tuple, unsafeText} from '../terms.ts'
 
 const values: [Term, string][] = [
   ['hello é日', 'hello é日\n'],

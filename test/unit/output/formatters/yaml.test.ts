@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 import {parse} from 'yaml'
-import type {Row, Term} from '../../../../src/lib/erlang/term.js'
-import * as yaml from '../../../../src/output/formatters/yaml.js'
-import {atom, float, longstr, map, pair, pipeOptions, row, tuple, unsafeText} from '../terms.js'
+import type {Row, Term} from '../../../../src/lib/erlang/term.ts'
+import * as yaml from '../../../../src/output/formatters/yaml.ts'
+import {atom, float, longstr, map, pair, pipeOptions, row, tuple, unsafeText} from '../terms.ts'
 
 const formatRows = (rows: Row[]) => yaml.formatRows(rows, pipeOptions)
 const formatValue = (term: Term) => yaml.formatValue(term, pipeOptions)

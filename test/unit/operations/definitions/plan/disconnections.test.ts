@@ -1,10 +1,10 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {useFakeClock} from '../../../../helpers/clock.js'
-import {createMessages} from '../../../../helpers/fake_broker.js'
-import {FakeDirectory, fullAccess} from '../../../../helpers/fake_directory.js'
-import {mockNetwork} from '../../../../helpers/network.js'
-import {absent, planDefinitions, toFile} from '../../../../helpers/plans.js'
-import {run} from '../../../../helpers/run.js'
+import {useFakeClock} from '../../../../helpers/clock.ts'
+import {createMessages} from '../../../../helpers/fake_broker.ts'
+import {FakeDirectory, fullAccess} from '../../../../helpers/fake_directory.ts'
+import {mockNetwork} from '../../../../helpers/network.ts'
+import {absent, planDefinitions, toFile} from '../../../../helpers/plans.ts'
+import {run} from '../../../../helpers/run.ts'
 
 mockNetwork()
 beforeEach(() => {

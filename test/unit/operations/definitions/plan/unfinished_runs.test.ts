@@ -1,5 +1,5 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import type {JsonObject} from '../../../../../src/lib/json.js'
+import type {JsonObject} from '../../../../../src/lib/json.ts'
 import {
   binding,
   exchange,
@@ -11,24 +11,24 @@ import {
   topicPermission,
   user,
   vhost,
-} from '../../../../../src/operations/definitions/kinds/index.js'
-import type {Change, Plan} from '../../../../../src/operations/definitions/plan/plan.js'
+} from '../../../../../src/operations/definitions/kinds/index.ts'
+import type {Change, Plan} from '../../../../../src/operations/definitions/plan/plan.ts'
 import {
   concernsRun,
   concernsUsers,
   planRecoveries,
-} from '../../../../../src/operations/definitions/plan/unfinished_runs.js'
-import {findInterrupted} from '../../../../../src/operations/replace/interrupted.js'
-import type {ReplacementItem} from '../../../../../src/operations/replace/item.js'
-import {checksumOf, type Journal} from '../../../../../src/operations/replace/journal.js'
-import {areConflicting} from '../../../../../src/operations/replace/run.js'
-import {temporaryObjectName} from '../../../../../src/operations/temporary.js'
-import {useFakeClock} from '../../../../helpers/clock.js'
-import {writeDefinitionsFile} from '../../../../helpers/definitions_file.js'
-import {createMessages, FakeBroker} from '../../../../helpers/fake_broker.js'
-import {connectToMock} from '../../../../helpers/mock_client.js'
-import {mockNetwork} from '../../../../helpers/network.js'
-import {run} from '../../../../helpers/run.js'
+} from '../../../../../src/operations/definitions/plan/unfinished_runs.ts'
+import {findInterrupted} from '../../../../../src/operations/replace/interrupted.ts'
+import type {ReplacementItem} from '../../../../../src/operations/replace/item.ts'
+import {checksumOf, type Journal} from '../../../../../src/operations/replace/journal.ts'
+import {areConflicting} from '../../../../../src/operations/replace/run.ts'
+import {temporaryObjectName} from '../../../../../src/operations/temporary.ts'
+import {useFakeClock} from '../../../../helpers/clock.ts'
+import {writeDefinitionsFile} from '../../../../helpers/definitions_file.ts'
+import {createMessages, FakeBroker} from '../../../../helpers/fake_broker.ts'
+import {connectToMock} from '../../../../helpers/mock_client.ts'
+import {mockNetwork} from '../../../../helpers/network.ts'
+import {run} from '../../../../helpers/run.ts'
 
 mockNetwork()
 

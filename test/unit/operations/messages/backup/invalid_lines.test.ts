@@ -5,11 +5,11 @@ import {
   otherDeliveryMode,
   toBackupLine,
   validFields,
-} from '../../../../helpers/backup_lines.js'
-import {writeDefinitionsFile} from '../../../../helpers/definitions_file.js'
-import {FakeDirectory} from '../../../../helpers/fake_directory.js'
-import {mockNetwork} from '../../../../helpers/network.js'
-import {run} from '../../../../helpers/run.js'
+} from '../../../../helpers/backup_lines.ts'
+import {writeDefinitionsFile} from '../../../../helpers/definitions_file.ts'
+import {FakeDirectory} from '../../../../helpers/fake_directory.ts'
+import {mockNetwork} from '../../../../helpers/network.ts'
+import {run} from '../../../../helpers/run.ts'
 
 mockNetwork()
 

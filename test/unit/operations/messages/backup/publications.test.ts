@@ -1,7 +1,7 @@
 import {setImmediate} from 'node:timers/promises'
 import {expect, it, vi} from 'vitest'
-import {Publications} from '../../../../../src/operations/messages/backup/publications.js'
-import {useFakeClock} from '../../../../helpers/clock.js'
+import {Publications} from '../../../../../src/operations/messages/backup/publications.ts'
+import {useFakeClock} from '../../../../helpers/clock.ts'
 
 it.each([1, 32])('estimates the time left of a restore after two seconds, with a concurrency of %d', async (limit) => {
   useFakeClock()

@@ -3,9 +3,9 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {afterEach, describe, expect, it, vi} from 'vitest'
-import type {ReceivedMessage} from '../../../../../src/client/api/messages/index.js'
-import {RecoveryBuffer} from '../../../../../src/operations/messages/backup/recovery_buffer.js'
-import {captureRecoveryFiles} from '../../../../helpers/early_exit.js'
+import type {ReceivedMessage} from '../../../../../src/client/api/messages/index.ts'
+import {RecoveryBuffer} from '../../../../../src/operations/messages/backup/recovery_buffer.ts'
+import {captureRecoveryFiles} from '../../../../helpers/early_exit.ts'
 
 const message = {payload: 'ä "1"', queue: 'q'} as ReceivedMessage
 const missing = '/no/such/directory'

@@ -1,20 +1,20 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import {AlreadyReported} from '../../../../../src/lib/errors.js'
+import {AlreadyReported} from '../../../../../src/lib/errors.ts'
 import {
   planDeliveryLimit,
   raiseDeliveryLimit,
   restoreDeliveryLimit,
-} from '../../../../../src/operations/messages/move/delivery_limit.js'
-import {withPeeks} from '../../../../../src/operations/messages/peek.js'
-import {generateMoveName, maxTemporaryAgeMs} from '../../../../../src/operations/temporary.js'
-import {useFakeClock} from '../../../../helpers/clock.js'
-import {createTestContext} from '../../../../helpers/context.js'
-import {writeDefinitionsFile} from '../../../../helpers/definitions_file.js'
-import {captureRecoveryFiles, captureShutdownHooks} from '../../../../helpers/early_exit.js'
-import {createMessages, FakeBroker} from '../../../../helpers/fake_broker.js'
-import {connectToMock} from '../../../../helpers/mock_client.js'
-import {mockNetwork} from '../../../../helpers/network.js'
-import {run, runAs} from '../../../../helpers/run.js'
+} from '../../../../../src/operations/messages/move/delivery_limit.ts'
+import {withPeeks} from '../../../../../src/operations/messages/peek.ts'
+import {generateMoveName, maxTemporaryAgeMs} from '../../../../../src/operations/temporary.ts'
+import {useFakeClock} from '../../../../helpers/clock.ts'
+import {createTestContext} from '../../../../helpers/context.ts'
+import {writeDefinitionsFile} from '../../../../helpers/definitions_file.ts'
+import {captureRecoveryFiles, captureShutdownHooks} from '../../../../helpers/early_exit.ts'
+import {createMessages, FakeBroker} from '../../../../helpers/fake_broker.ts'
+import {connectToMock} from '../../../../helpers/mock_client.ts'
+import {mockNetwork} from '../../../../helpers/network.ts'
+import {run, runAs} from '../../../../helpers/run.ts'
 
 mockNetwork()
 

@@ -1,11 +1,11 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import {Pacer} from '../../../../../src/operations/messages/move/pacer.js'
-import type {TemporaryRoute} from '../../../../../src/operations/messages/move/route.js'
-import type {Sampler} from '../../../../../src/operations/messages/move/sample.js'
-import {useFakeClock} from '../../../../helpers/clock.js'
-import {createMessages, FakeBroker} from '../../../../helpers/fake_broker.js'
-import {mockNetwork} from '../../../../helpers/network.js'
-import {run} from '../../../../helpers/run.js'
+import {Pacer} from '../../../../../src/operations/messages/move/pacer.ts'
+import type {TemporaryRoute} from '../../../../../src/operations/messages/move/route.ts'
+import type {Sampler} from '../../../../../src/operations/messages/move/sample.ts'
+import {useFakeClock} from '../../../../helpers/clock.ts'
+import {createMessages, FakeBroker} from '../../../../helpers/fake_broker.ts'
+import {mockNetwork} from '../../../../helpers/network.ts'
+import {run} from '../../../../helpers/run.ts'
 
 mockNetwork()
 

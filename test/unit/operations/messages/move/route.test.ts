@@ -1,11 +1,11 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import {MoveInProgressError, withRouteCleanup} from '../../../../../src/operations/messages/move/errors.js'
-import {TemporaryRoute} from '../../../../../src/operations/messages/move/route.js'
-import {generateMoveName} from '../../../../../src/operations/temporary.js'
-import {useFakeClock} from '../../../../helpers/clock.js'
-import {FakeBroker} from '../../../../helpers/fake_broker.js'
-import {connectToMock} from '../../../../helpers/mock_client.js'
-import {mockNetwork} from '../../../../helpers/network.js'
+import {MoveInProgressError, withRouteCleanup} from '../../../../../src/operations/messages/move/errors.ts'
+import {TemporaryRoute} from '../../../../../src/operations/messages/move/route.ts'
+import {generateMoveName} from '../../../../../src/operations/temporary.ts'
+import {useFakeClock} from '../../../../helpers/clock.ts'
+import {FakeBroker} from '../../../../helpers/fake_broker.ts'
+import {connectToMock} from '../../../../helpers/mock_client.ts'
+import {mockNetwork} from '../../../../helpers/network.ts'
 
 mockNetwork()
 
