@@ -1,10 +1,9 @@
 /** The results of the matrix, which `test/helpers/results_reporter.ts` stores in `test-results/`. */
 import {execFileSync} from 'node:child_process'
 import {hash} from 'node:crypto'
-import {existsSync, mkdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 
-import {globSync} from 'tinyglobby'
 import type {TaskMeta} from 'vitest'
 
 export interface TestResult {
@@ -46,7 +45,7 @@ const testedPaths = ['src', 'bin', 'test', 'package-lock.json', 'vitest.config.t
 const isTestFile = (file: string) => /\.test\.[jt]s$/.test(file)
 
 export const listTestFiles = (root: string, {include, exclude = []}: FilePatterns) =>
-  globSync(include, {cwd: root, ignore: exclude})
+  globSync(include, {cwd: root, exclude})
 
 export const isFullRun = () => Boolean(process.env.RMQCTL_TEST_FULL)
 

@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5
+
 import {setTimeout as sleep} from 'node:timers/promises'
 
 import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'

@@ -1,3 +1,5 @@
+// @versions 3.10.8 4.0.5
+
 import {spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {setTimeout as sleep} from 'node:timers/promises'

@@ -1,3 +1,5 @@
+// @versions 3.13.7
+
 import {afterAll, expect, it} from 'vitest'
 
 import {shellJoin} from '../../src/lib/shell_quote.ts'

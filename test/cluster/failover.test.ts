@@ -1,3 +1,5 @@
+// @versions 3.10.8
+
 import {mkdtempSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'

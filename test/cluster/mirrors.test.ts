@@ -1,3 +1,5 @@
+// @versions 3.10.8 3.13.7
+
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 

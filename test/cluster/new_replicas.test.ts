@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5 4.3
+
 import {afterAll, beforeAll, expect, inject, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.ts'

@@ -1,3 +1,5 @@
+// @versions 3.10.8 3.13.7 4.2.5
+
 import {afterAll, beforeAll, describe, expect, inject, it, onTestFinished} from 'vitest'
 
 import type {Broker, Cluster} from '../helpers/broker/index.ts'

@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5
+
 import {describe, expect, it, onTestFinished} from 'vitest'
 
 import {countBy} from '../../src/lib/collections.ts'

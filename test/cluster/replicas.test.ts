@@ -1,3 +1,5 @@
+// @versions 3.10.8 4.0.5 4.2.5 4.3
+
 import {afterAll, beforeAll, describe, expect, inject, it, vi} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.ts'

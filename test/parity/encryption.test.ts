@@ -1,3 +1,5 @@
+// @versions main 3.12.13
+
 import {execFile} from 'node:child_process'
 import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'

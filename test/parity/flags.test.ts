@@ -1,3 +1,5 @@
+// @versions main
+
 import {describe, expect, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.ts'

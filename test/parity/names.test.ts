@@ -1,3 +1,5 @@
+// @versions 3.10.8 4.2.5 4.3
+
 import {afterEach, beforeEach, describe, expect, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.ts'

@@ -1,3 +1,6 @@
+// @versions main
+// test/data/catalogue.json has the commands of these versions.
+
 import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'

@@ -1,3 +1,5 @@
+// @versions main
+
 import {readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 

@@ -1,3 +1,5 @@
+// @versions main
+
 import {afterAll, beforeAll, describe, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.ts'

@@ -1,3 +1,6 @@
+// @versions main
+// test/data/catalogue.json has the commands of these versions.
+
 import {describe, inject} from 'vitest'
 import {readCommands} from '../../scripts/manifest.ts'
 import type {CatalogueCommand} from '../../scripts/parity_page.ts'

@@ -1,3 +1,5 @@
+// @versions 3.10.8 4.2.5 4.3
+
 import {execFile} from 'node:child_process'
 import {chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'

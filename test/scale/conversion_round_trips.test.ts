@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {beforeAll, expect, it} from 'vitest'
 import type {Broker} from '../helpers/broker/index.ts'
 import {measureRoundTrips} from '../helpers/counting_proxy.ts'

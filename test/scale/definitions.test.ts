@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5
+
 import {beforeAll, expect, it} from 'vitest'
 import type {Broker} from '../helpers/broker/index.ts'
 import {meetsMinVersion} from '../helpers/broker/versions.ts'

@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {expect, it, onTestFinished} from 'vitest'
 import type {Broker} from '../helpers/broker/index.ts'
 import {measureCost} from '../helpers/counting_proxy.ts'

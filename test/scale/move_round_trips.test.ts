@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {describe, expect, it} from 'vitest'
 import {measureRoundTrips} from '../helpers/counting_proxy.ts'
 import {withInstantShovels} from '../helpers/live/proxy.ts'

@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {execFile} from 'node:child_process'
 import {promisify} from 'node:util'
 import {beforeAll, describe, expect, it} from 'vitest'

@@ -1,3 +1,5 @@
+// @versions 3.10.8
+
 import {readFileSync} from 'node:fs'
 import {createServer, type Server} from 'node:http'
 import type {AddressInfo} from 'node:net'

@@ -1,3 +1,5 @@
+// @versions 3.10.8 4.2.5
+
 import {mkdtempSync, rmSync, symlinkSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'

@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {exec} from 'node:child_process'
 import {once} from 'node:events'
 import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'

@@ -1,3 +1,5 @@
+// @versions 3.10.8 4.2.5
+
 import {afterAll, beforeAll, describe, expect, it, vi} from 'vitest'
 import type {StartedBroker} from '../helpers/broker/index.ts'
 import {InterceptingProxy} from '../helpers/intercepting_proxy.ts'

@@ -1,3 +1,5 @@
+// @versions 3.10.8
+
 import {spawn, spawnSync} from 'node:child_process'
 import {createSocket} from 'node:dgram'
 import {once} from 'node:events'

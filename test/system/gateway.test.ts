@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 import type {StartedBroker} from '../helpers/broker/index.ts'
 import {InterceptingProxy, passThrough, respondWith} from '../helpers/intercepting_proxy.ts'

@@ -1,3 +1,5 @@
+// @versions 3.10.8
+
 import {createServer} from 'node:net'
 
 import {afterEach, describe, expect, inject, it} from 'vitest'

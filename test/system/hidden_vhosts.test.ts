@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.3
+
 import {beforeAll, expect, it, onTestFinished} from 'vitest'
 import {createVhost, sendRequest} from '../helpers/live/requests.ts'
 import {broker} from '../helpers/live/shared_broker.ts'

@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5
+
 import {mkdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 

@@ -1,3 +1,5 @@
+// @versions 3.10.8
+
 import {execFileSync, spawnSync} from 'node:child_process'
 import {readdirSync} from 'node:fs'
 

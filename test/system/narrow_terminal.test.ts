@@ -1,3 +1,5 @@
+// @versions 3.10.8
+
 import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.ts'

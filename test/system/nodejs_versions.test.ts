@@ -1,3 +1,5 @@
+// @versions 3.10.8
+
 import {execFile} from 'node:child_process'
 import {existsSync, mkdtempSync, readdirSync, readFileSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'

@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {spawn} from 'node:child_process'
 import {createHash, randomUUID} from 'node:crypto'
 import {once} from 'node:events'

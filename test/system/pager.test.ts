@@ -1,3 +1,5 @@
+// @versions 3.10.8
+
 import {afterEach, describe, expect, it} from 'vitest'
 
 import {program} from '../helpers/paths.ts'

@@ -1,3 +1,5 @@
+// @versions 3.10.8
+
 import {describe, it, onTestFinished} from 'vitest'
 
 import {startNode} from '../helpers/live/dedicated_brokers.ts'

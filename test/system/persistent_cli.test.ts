@@ -1,3 +1,5 @@
+// @versions 3.10.8 4.0.5 4.2.5 4.3
+
 import {join} from 'node:path'
 
 import {afterAll, describe, expect, it, vi} from 'vitest'

@@ -1,3 +1,5 @@
+// @versions 3.10.8
+
 import {describe, expect, it} from 'vitest'
 
 import type {CommandOutcome} from '../helpers/broker/index.ts'

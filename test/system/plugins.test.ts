@@ -1,3 +1,5 @@
+// @versions 3.10.8 4.0.5 4.2.5 4.3
+
 import {describe, expect, inject, it} from 'vitest'
 
 import {startBroker} from '../helpers/broker/index.ts'

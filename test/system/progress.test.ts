@@ -1,3 +1,5 @@
+// @versions 3.10.8
+
 import {mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync} from 'node:fs'
 import type {ServerResponse} from 'node:http'
 import {tmpdir} from 'node:os'

@@ -1,3 +1,5 @@
+// @versions 3.10.8
+
 import {spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {rmSync} from 'node:fs'

@@ -1,3 +1,5 @@
+// @versions 4.3
+
 import {execFileSync} from 'node:child_process'
 
 import {expect, it} from 'vitest'

@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5 4.3
+
 import {mkdirSync, rmSync, writeFileSync} from 'node:fs'
 import {connect, createServer} from 'node:net'
 import {join} from 'node:path'

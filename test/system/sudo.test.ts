@@ -1,3 +1,5 @@
+// @versions 3.10.8
+
 import {spawnSync} from 'node:child_process'
 import {chownSync, mkdtempSync, readdirSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'

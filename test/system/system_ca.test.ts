@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {execFileSync, spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {copyFileSync, mkdirSync, rmSync} from 'node:fs'

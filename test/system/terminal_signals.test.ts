@@ -1,3 +1,5 @@
+// @versions 3.10.8
+
 import {execFileSync} from 'node:child_process'
 
 import {describe, expect, it} from 'vitest'

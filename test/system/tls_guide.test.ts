@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {execFileSync} from 'node:child_process'
 import {copyFileSync, rmSync} from 'node:fs'
 import {join} from 'node:path'

@@ -1,3 +1,5 @@
+// @versions 3.10.8 4.2.5
+
 import {mkdtempSync, readFileSync, rmSync} from 'node:fs'
 import {connect as connectSocket, createServer, type Socket} from 'node:net'
 import {tmpdir} from 'node:os'

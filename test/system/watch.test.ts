@@ -1,3 +1,5 @@
+// @versions 3.10.8
+
 import {once} from 'node:events'
 
 import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'

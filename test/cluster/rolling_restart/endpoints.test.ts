@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {afterAll, afterEach, beforeAll, describe, expect, inject, it, onTestFinished} from 'vitest'
 
 import {RestartFixture} from '../../helpers/live/restart_fixture.ts'

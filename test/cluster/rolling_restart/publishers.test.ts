@@ -1,3 +1,5 @@
+// @versions 3.10.8
+
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 import {sendRequest} from '../../helpers/live/requests.ts'
 import {RestartFixture, restartPollOptions} from '../../helpers/live/restart_fixture.ts'

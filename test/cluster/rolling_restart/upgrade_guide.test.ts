@@ -1,3 +1,6 @@
+// @versions 3.13.7
+// It runs once, and chooses the versions of its brokers itself.
+
 import {execFile} from 'node:child_process'
 import {symlinkSync, writeFileSync} from 'node:fs'
 import {delimiter, join} from 'node:path'

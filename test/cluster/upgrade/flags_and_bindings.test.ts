@@ -1,3 +1,6 @@
+// @versions 3.13.7
+// It runs once, and chooses the versions of its brokers itself.
+
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, it, onTestFinished} from 'vitest'

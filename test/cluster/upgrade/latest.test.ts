@@ -1,3 +1,6 @@
+// @versions 4.3
+// It needs a newer version in RMQCTL_TEST_RABBITMQ.
+
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 import type {Broker} from '../../helpers/broker/index.ts'

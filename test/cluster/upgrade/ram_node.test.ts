@@ -1,3 +1,6 @@
+// @versions 3.13.7
+// It runs once, and chooses the versions of its brokers itself.
+
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 import type {Broker} from '../../helpers/broker/index.ts'
 import {startNodes} from '../../helpers/live/dedicated_brokers.ts'

@@ -1,3 +1,6 @@
+// @versions 3.13.7
+// It runs once, and chooses the versions of its brokers itself.
+
 import {join} from 'node:path'
 import type {MessagePropertyHeaders} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it, vi} from 'vitest'

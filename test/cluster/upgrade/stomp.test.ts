@@ -1,3 +1,6 @@
+// @versions 3.13.7
+// It runs once, and chooses the versions of its brokers itself.
+
 import {once} from 'node:events'
 import {connect} from 'node:net'
 import {describe, expect, it, onTestFinished} from 'vitest'

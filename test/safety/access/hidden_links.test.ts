@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5 4.3
+
 import {describe, expect, it, onTestFinished} from 'vitest'
 import {passThrough, respondWith} from '../../helpers/intercepting_proxy.ts'
 import {runSuggestion} from '../../helpers/live/doctor.ts'

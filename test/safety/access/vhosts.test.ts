@@ -1,3 +1,5 @@
+// @versions 3.10.8 3.13.7 4.2.5 4.3
+
 import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 import {callApi} from '../../helpers/broker/api.ts'
 import type {StartedBroker} from '../../helpers/broker/index.ts'

@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5 4.3
+
 // In each case, the broker would drop messages as a side effect of a step that deletes none.
 import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'

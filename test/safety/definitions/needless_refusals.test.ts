@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5 4.3
+
 // A needless refusal teaches users to pass --allow-data-loss every time.
 import {describe, expect, vi} from 'vitest'
 

@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5 4.3
+
 import amqp, {type ConfirmChannel} from 'amqplib'
 import {afterAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'

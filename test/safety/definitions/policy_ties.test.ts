@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5 4.3
+
 import {afterAll, beforeEach, describe, expect, it, vi} from 'vitest'
 import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
 import {runDoctor} from '../../helpers/live/doctor.ts'

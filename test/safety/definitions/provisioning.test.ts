@@ -1,3 +1,5 @@
+// @versions 3.10.8 4.2.5 4.3
+
 import {mkdtempSync, readFileSync, rmSync, statSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'

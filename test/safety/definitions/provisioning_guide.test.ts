@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {afterAll, beforeAll, expect, it} from 'vitest'
 import {parse} from 'yaml'
 

@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {mkdirSync, mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'

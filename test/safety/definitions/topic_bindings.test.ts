@@ -1,3 +1,5 @@
+// @versions 3.10.8 3.13.7 4.2.5
+
 import {once} from 'node:events'
 import {setTimeout as sleep} from 'node:timers/promises'
 import {beforeAll, describe, expect, it, onTestFinished} from 'vitest'

@@ -1,3 +1,5 @@
+// @versions 3.10.8 4.2.5 4.3
+
 import {once} from 'node:events'
 import amqp from 'amqplib'
 import {afterAll, expect, it, onTestFinished, vi} from 'vitest'

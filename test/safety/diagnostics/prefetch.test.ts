@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5 4.3
+
 import {spawn} from 'node:child_process'
 import {fileURLToPath} from 'node:url'
 import amqp from 'amqplib'

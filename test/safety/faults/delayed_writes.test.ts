@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {beforeAll, describe, expect, inject, it} from 'vitest'
 import {type Case, cases} from '../../compatibility/cases.ts'
 import {type Fixture, startFixture} from '../../compatibility/fixture.ts'

@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {once} from 'node:events'
 import {readFileSync, rmSync} from 'node:fs'
 

@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 import {temporaryObjectName} from '../../../src/operations/temporary.ts'
 

@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5
+
 import {randomUUID} from 'node:crypto'
 import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'

@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5 4.3
+
 import {gunzipSync} from 'node:zlib'
 import amqp from 'amqplib'
 import * as fc from 'fast-check'

@@ -1,3 +1,5 @@
+// @versions 4.3
+
 import {describe, vi} from 'vitest'
 import {it} from '../../helpers/live/isolated_vhost.ts'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.ts'

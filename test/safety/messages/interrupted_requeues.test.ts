@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5 4.3
+
 import {globSync, readFileSync} from 'node:fs'
 import {expect, it, onTestFinished} from 'vitest'
 import {mapConcurrently} from '../../../src/lib/parallel.ts'

@@ -1,3 +1,5 @@
+// @versions 3.10.8 3.13.7 4.2.5 4.3
+
 import amqp from 'amqplib'
 import {describe, vi} from 'vitest'
 

@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {spawnSync} from 'node:child_process'
 import {closeSync, existsSync, openSync, readFileSync, statSync} from 'node:fs'
 import {dirname} from 'node:path'

@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {describe, expect, it} from 'vitest'
 
 import {callApi} from '../../helpers/broker/api.ts'

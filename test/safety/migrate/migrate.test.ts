@@ -1,3 +1,5 @@
+// @versions 3.10.8 3.13.7 4.0.5 4.2.5
+
 import {once} from 'node:events'
 import {copyFileSync} from 'node:fs'
 import {connect} from 'node:net'

@@ -1,3 +1,5 @@
+// @versions 3.13.7
+
 import amqp from 'amqplib'
 import * as fc from 'fast-check'
 import {describe, expect, it} from 'vitest'

@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5 4.3
+
 import {randomUUID} from 'node:crypto'
 import * as fc from 'fast-check'
 import {afterAll, describe, expect, it} from 'vitest'

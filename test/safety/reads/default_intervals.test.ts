@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {expect, it} from 'vitest'
 import {runCtl} from '../../helpers/live/nodes.ts'
 import {broker} from '../../helpers/live/shared_broker.ts'

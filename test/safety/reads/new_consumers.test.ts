@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5 4.3
+
 import {mkdtemp, rm} from 'node:fs/promises'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'

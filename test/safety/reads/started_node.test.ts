@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5
+
 import {expect, it} from 'vitest'
 import {startNode} from '../../helpers/live/dedicated_brokers.ts'
 import {asRmqctl, runRmqctl} from '../../helpers/live/tools.ts'

@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5
+
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it, onTestFinished, vi} from 'vitest'
 import {type Case, cases} from '../../compatibility/cases.ts'

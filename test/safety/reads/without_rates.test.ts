@@ -1,3 +1,5 @@
+// @versions 3.10.8 4.2.5
+
 import amqp from 'amqplib'
 import {beforeAll, describe, expect, it} from 'vitest'
 

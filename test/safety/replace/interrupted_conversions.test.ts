@@ -1,3 +1,5 @@
+// @versions 4.3
+
 import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'

@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5 4.3
+
 import {beforeAll, describe, expect, it} from 'vitest'
 
 import {generateMoveName} from '../../../src/operations/temporary.ts'

@@ -1,3 +1,5 @@
+// @versions 4.3
+
 import {setTimeout as sleep} from 'node:timers/promises'
 import {Client} from '@stomp/stompjs'
 import {TCPWrapper} from '@stomp/tcp-wrapper'

@@ -1,3 +1,5 @@
+// @versions 3.10.8 4.2.5 4.3
+
 import {afterEach, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
 import {checksumOf, type Journal} from '../../../src/operations/replace/journal.ts'

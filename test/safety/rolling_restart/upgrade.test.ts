@@ -1,3 +1,5 @@
+// @versions 3.13.7
+
 import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
 import type {Broker} from '../../helpers/broker/index.ts'
 import {takeDown} from '../../helpers/live/nodes.ts'

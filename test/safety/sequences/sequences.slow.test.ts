@@ -1,3 +1,5 @@
+// @versions 3.13.7 4.2.5
+
 import * as fc from 'fast-check'
 import {expect, it} from 'vitest'
 

@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 

@@ -1,3 +1,5 @@
+// @versions 4.2.5
+
 import amqp from 'amqplib'
 import {afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 

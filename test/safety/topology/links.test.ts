@@ -1,3 +1,5 @@
+// @versions 3.10.8 4.2.5 4.3
+
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 import {writeDefinitionsFile} from '../../helpers/definitions_file.ts'
 

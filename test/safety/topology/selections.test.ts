@@ -1,3 +1,5 @@
+// @versions 3.10.8 4.2.5
+
 import {setTimeout} from 'node:timers/promises'
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'

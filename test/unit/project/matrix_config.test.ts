@@ -1,22 +1,30 @@
-import {existsSync, readdirSync} from 'node:fs'
+import {globSync, readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 
-import {globSync} from 'tinyglobby'
 import {expect, it} from 'vitest'
 
-import matrix, {suiteProjects} from '../../../vitest.matrix.config.ts'
+import matrix, {readDeclaredVersions} from '../../../vitest.matrix.config.ts'
 import {root} from '../../helpers/paths.ts'
 
-const projects = suiteProjects.map(({test}) => test)
+const list = (include: string[], exclude: string[] = []) => globSync(include, {cwd: root, exclude})
+const allProjects = matrix.test?.projects as {test: {name: string; include: string[]; exclude?: string[]}}[]
 
-it('the matrix restricts only files that exist', () => {
-  const excluded = new Set(projects.flatMap(({exclude}) => exclude))
-  expect([...excluded].filter((file) => !file.includes('*') && !existsSync(join(root, file)))).toEqual([])
+it('a test file runs on exactly the versions that it declares', () => {
+  const declaring = list(['test/**/*.test.ts']).filter((file) =>
+    /^\/\/ ?@versions/m.test(readFileSync(join(root, file), 'utf8')),
+  )
+  expect(declaring).toContain('test/cluster/mirrors.test.ts')
+  const runs = allProjects.map(({test}) => ({
+    version: test.name.split(' ')[0],
+    files: list(test.include, test.exclude),
+  }))
+  for (const file of declaring) {
+    const versions = runs.filter(({files}) => files.includes(file)).map(({version}) => version)
+    expect(versions.sort(), file).toEqual(readDeclaredVersions(file)?.sort())
+  }
 })
 
 it('every test file runs in npm test or in the matrix', () => {
-  const list = (include: string[], ignore: string[] = []) => globSync(include, {cwd: root, ignore})
-  const allProjects = matrix.test?.projects as {test: {include: string[]; exclude?: string[]}}[]
   const inMatrix = new Set(allProjects.flatMap(({test}) => list(test.include, test.exclude)))
   expect(list(['test/**/*.test.ts'], ['test/{checks,unit,commands}/**']).filter((file) => !inMatrix.has(file))).toEqual(
     [],
