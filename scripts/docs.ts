@@ -4,7 +4,6 @@ import {matrixVersions} from '../test/helpers/broker/versions.ts'
 import {suiteProjects} from '../vitest.matrix.config.ts'
 import {commandsPage} from './commands_page.ts'
 import {compatibilityPage} from './compatibility_page.ts'
-import {dataSourcesPage} from './data_sources_page.ts'
 import {readCommands} from './manifest.ts'
 import {explainIncomplete, parityPage} from './parity_page.ts'
 import {schemaFile} from './schema_file.ts'
@@ -14,7 +13,6 @@ import {readResult, readWorkTree} from './test_results.ts'
 writeFileSync(inRoot('docs/reference/commands.md'), commandsPage(readCommands()))
 writeFileSync(inRoot('docs/definitions.schema.json'), schemaFile)
 writeFileSync(inRoot('docs/reference/compatibility.md'), compatibilityPage())
-writeFileSync(inRoot('docs/reference/data-sources.md'), dataSourcesPage())
 
 const projects = suiteProjects
   .map(({test}) => ({...test, version: test.provide.version}))

@@ -33,8 +33,8 @@ export function writeManPages(directory: string, {commands, version, options, do
     writeFileSync(join(directory, `${name}.${section}`), `${lines.join('\n')}\n`)
   }
   const read = (name: string) => readFileSync(join(docs, name), 'utf8').replaceAll('\r\n', '\n')
-  const exitCodes = parseTable(read('reference/exit-codes.md'), '| Code | Meaning |').flatMap(([code = '', meaning]) =>
-    formatItem(code, meaning),
+  const exitCodes = parseTable(read('reference/command-line.md'), '| Code | Meaning |').flatMap(
+    ([code = '', meaning]) => formatItem(code, meaning),
   )
   const globalOptions = Object.entries(options).flatMap(([title, flags]) => [
     `.SS ${title}`,

@@ -5,12 +5,13 @@ import type {ProjectResult, TestResult} from './test_results.ts'
 export interface CatalogueCommand {
   name: string
   tools: string[]
-  class: keyof typeof httpSupport
+  /** How much of the command the HTTP API can serve. */
+  class: 'full' | 'partial' | 'none'
   versions: string[]
 }
 
 /** Whether a command is old enough for a version of the matrix to have it. The page omits newer ones. */
-export const isInMatrix = ({versions: [first = '']}: CatalogueCommand): boolean =>
+const isInMatrix = ({versions: [first = '']}: CatalogueCommand): boolean =>
   meetsMinVersion(first, `${matrixVersions.at(-1)}.999`)
 
 /** The comparisons of one command on one version. */
@@ -22,9 +23,6 @@ interface Summary {
 }
 
 type ArgvPredicate = (argv: string[]) => boolean
-
-/** The words of the column "Over HTTP". */
-export const httpSupport = {full: 'yes', partial: 'partial', none: 'no'}
 
 /** Finds the command of a command line: the first argument that the catalogue lists for the tool. */
 function findCommand([tool = '', ...args]: string[], catalogue: CatalogueCommand[]) {
@@ -42,35 +40,19 @@ function summarize(results: TestResult[], isSelected: ArgvPredicate): Summary {
   }
 }
 
-/** The catalogue may have a patch version, such as `4.3.6` for `4.3`. */
-const existsIn = (command: CatalogueCommand, version: string) =>
-  command.versions.some((known) => known === version || known.startsWith(`${version}.`))
+const formatShare = ({compared, matching}: Summary) =>
+  compared === 0 ? '' : `${matching} of ${compared} (${((100 * matching) / compared).toFixed(1)} %)`
 
-const formatPercent = (part: number, whole: number) => (whole === 0 ? '–' : `${((100 * part) / whole).toFixed(1)} %`)
+const formatTable = (header: string[], rows: string[][]) =>
+  [header, header.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
 
-const formatCell = ({compared, matching}: Summary) => (compared > 0 ? `${matching} of ${compared}` : '')
+const isRabbitmqadmin: ArgvPredicate = ([tool]) => tool === 'rabbitmqadmin'
 
-const joinReasons = (summaries: Summary[]) => [...new Set(summaries.flatMap(({reasons}) => reasons))].sort().join('; ')
-
-const rabbitmqadminVerbs = 'list show declare delete close purge publish get export import help'.split(' ')
-
-/** The row `options only` counts the command lines without a verb. */
-function formatRabbitmqadminTable(versions: readonly string[], resultsByVersion: TestResult[][]): string {
-  const findVerb = ([tool, ...args]: string[]) =>
-    tool === 'rabbitmqadmin' && (args.find((arg) => rabbitmqadminVerbs.includes(arg)) ?? 'options only')
-  const formatRow = (name: string, isSelected: ArgvPredicate) => {
-    const summaries = resultsByVersion.map((results) => summarize(results, isSelected))
-    return `| ${[name, ...summaries.map(formatCell), joinReasons(summaries)].join(' | ')} |`
-  }
-  const rows = [...rabbitmqadminVerbs, 'options only'].map((verb) =>
-    formatRow(verb === 'options only' ? verb : `\`${verb}\``, (argv) => findVerb(argv) === verb),
-  )
-  return `| Command | ${versions.join(' | ')} | Differences |
-|${'---|'.repeat(versions.length + 2)}
-${rows.join('\n')}
-${formatRow('all', ([tool]) => tool === 'rabbitmqadmin')}
-`
-}
+const addUp = (summaries: Summary[]): Summary => ({
+  compared: summaries.reduce((sum, {compared}) => sum + compared, 0),
+  matching: summaries.reduce((sum, {matching}) => sum + matching, 0),
+  reasons: summaries.flatMap(({reasons}) => reasons),
+})
 
 /**
  * Explains why the results cannot be published, if they are incomplete.
@@ -99,7 +81,7 @@ function formatCommits(commits: string[]) {
 }
 
 /**
- * Generates docs/internals/parity.md: how many comparisons of each command match, on each version.
+ * Generates docs/internals/parity.md: how many comparisons match on each version, and the commands that differ.
  *
  * @param resultsByVersion in the order of `versions`
  */
@@ -109,46 +91,45 @@ export function parityPage(
   resultsByVersion: TestResult[][],
   commits: string[],
 ): string {
-  const columns = versions.map((version, index) => ({
-    version,
-    results: resultsByVersion[index] ?? [],
-    compared: 0,
-    matching: 0,
+  const commands = catalogue.filter(isInMatrix).map((command) => ({
+    name: `\`${command.name}\``,
+    byVersion: resultsByVersion.map((results) =>
+      summarize(results, (argv) => findCommand(argv, catalogue) === command),
+    ),
   }))
-  const rows = catalogue.filter(isInMatrix).map((command) => {
-    const summaries = columns.map((column) => {
-      const summary = summarize(column.results, (argv) => findCommand(argv, catalogue) === command)
-      column.compared += summary.compared
-      column.matching += summary.matching
-      return {...summary, version: column.version}
-    })
-    const cells = summaries.map((summary) => formatCell(summary) || (existsIn(command, summary.version) ? '' : 'n/a'))
-    const tools = command.tools.map((tool) => tool.replace('rabbitmq-', '')).join(', ')
-    return `| \`${command.name}\` | ${[tools, httpSupport[command.class], ...cells, joinReasons(summaries)].join(' | ')} |`
-  })
-  const total = columns.map(
-    ({compared, matching}) => `${matching} of ${compared} (${formatPercent(matching, compared)})`,
-  )
-  const header = ['Command', 'Tools', 'Over HTTP', ...versions, 'Differences']
+  const rabbitmqadmin = resultsByVersion.map((results) => summarize(results, isRabbitmqadmin))
+  const totals = versions.map((version, index) => [
+    version,
+    formatShare(addUp(commands.flatMap(({byVersion}) => byVersion[index] ?? []))),
+    formatShare(addUp(rabbitmqadmin.slice(index, index + 1))),
+  ])
+  const overall = [...commands, {name: 'rabbitmqadmin', byVersion: rabbitmqadmin}].map(({name, byVersion}) => ({
+    name,
+    ...addUp(byVersion),
+  }))
+  const differing = overall
+    .filter(({compared, matching}) => matching < compared)
+    .map(({name, compared, matching, reasons}) => [
+      name,
+      `${matching} of ${compared}`,
+      [...new Set(reasons)].sort().join('; '),
+    ])
+  const uncompared = overall.filter(({compared}) => compared === 0).map(({name}) => name)
   return `# Parity with the RabbitMQ CLI tools
 
-This page shows how closely rmqctl matches the RabbitMQ CLI tools on each version.
 ${formatCommits(commits)}
 
 <!-- Generated by npm run docs from the results of npm run test:matrix. Do not edit. -->
 
-Each comparison runs the same command line with rmqctl and with the tool shipped with the broker, then compares the output, exit code
-and resulting broker state. \`3 of 4\` means that three of four comparisons match, and the last column explains the differences. An empty
-cell means that the command was not compared, and \`n/a\` that it does not exist in that version.
+Each comparison runs one command line with rmqctl and with the broker's own tool. It matches if the output, the exit code and the resulting state of
+the broker are the same. rabbitmqadmin is version 1, which on 4.3 is the script from 4.0.5.
 
-| ${header.join(' | ')} |
-|${'---|'.repeat(header.length)}
-${rows.join('\n')}
-| all | | | ${total.join(' | ')} | |
+${formatTable(['RabbitMQ', 'rabbitmqctl and the other CLI tools', 'rabbitmqadmin'], totals)}
 
-## rabbitmqadmin
+## Commands that differ
 
-These comparisons use rabbitmqadmin v1, the Python script served by brokers before 4.3. On 4.3, they use the script from 4.0.5.
+The counts add up all versions. All other commands match in every comparison${uncompared.length > 0 ? `, except these, which were not compared: ${uncompared.join(', ')}` : ''}.
 
-${formatRabbitmqadminTable(versions, resultsByVersion)}`
+${formatTable(['Command', 'Matching', 'Reasons'], differing)}
+`
 }

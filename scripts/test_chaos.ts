@@ -3,7 +3,7 @@ import {parseOptions} from '../test/chaos/options.ts'
 import {locateInstallationOrExit} from '../test/helpers/broker/locate.ts'
 
 /**
- * Runs the chaos suite in a new network namespace. It needs root on Linux. See docs/internals/chaos-tests.md.
+ * Runs the chaos suite in a new network namespace. It needs root on Linux. See docs/internals/tests.md.
  *
  * Usage: npm run test:chaos [-- OPTION …]
  */

@@ -47,18 +47,22 @@ const tables: Record<string, (broker: Broker) => Promise<string>> = {
  * @param filters only tables whose titles contain one of these are measured; all if empty
  */
 export async function bench(filters: readonly string[]): Promise<void> {
-  const parts = [describeSetup()]
+  const setup = describeSetup()
+  const results = new Map<string, string>()
   for (const [title, measure] of Object.entries(tables)) {
     if (filters.length > 0 && !filters.some((filter) => title.toLowerCase().includes(filter.toLowerCase()))) continue
     const broker = await startBroker({version: brokerVersion, hasDefaultIntervals: true})
     const text = await measure(broker).finally(() => broker.stop())
     console.log(`\n${title}\n\n${text}`)
-    parts.push(`### ${title}`, text)
+    results.set(title, text)
   }
-  if (filters.length === 0 && builds.length === 1) writeTables(parts.join('\n\n'))
+  if (filters.length === 0 && builds.length === 1) writeTables(setup, results)
 }
 
-function writeTables(text: string) {
+/** The page omits the small message jobs, whose time is mostly that of the start-up and the checks. */
+function writeTables(setup: string, results: Map<string, string>) {
+  const published = [...results].filter(([title]) => !title.endsWith(' of 1,000 messages'))
+  const text = [setup, ...published.flatMap(([title, table]) => [`### ${title}`, table])].join('\n\n')
   const page = readFileSync(pagePath, 'utf8')
   const [before, after] = [page.slice(0, page.indexOf(beginMarker)), page.slice(page.indexOf(endMarker))]
   writeFileSync(pagePath, `${before}${beginMarker}\n\n${text}\n\n${after}`)

@@ -1,6 +1,6 @@
 /**
  * Where the management API gets each value, and how old it can be. The client chooses its requests from this table, and
- * docs/reference/data-sources.md is generated from it.
+ * A table in docs/reference/compatibility.md is generated from it.
  *
  * @see https://www.rabbitmq.com/docs/management#statistics-interval
  */

@@ -23,7 +23,7 @@ type ConversionScope = {names?: string[] | undefined; match?: string | undefined
 export default class ConvertQueues extends MultiStepCommand<typeof ConvertQueues> {
   static override summary = 'Convert classic queues to quorum queues, preserving their messages'
   static override description =
-    "Convert the named classic queues, or all eligible ones, to quorum queues with the same messages and bindings. Messages can be duplicated: see 'rmqctl help reference/definitions'"
+    "Convert the named classic queues, or all eligible ones, to quorum queues with the same messages and bindings. Messages can be duplicated: see 'rmqctl help replacements'"
   static override usage =
     'convert_queues [<queue> ...] [--match <regexp>] [--dry-run] [--disconnect] [--undo-file <file>] [--abort]'
   static override examples = [

@@ -29,7 +29,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override isExtension = true
   static override summary = 'Inspect or search the messages of a queue or a stream, or back them up'
   static override description =
-    "Fetch messages from a queue and requeue them, unless --remove or --reject is set. In a quorum queue, that counts towards the delivery limit. A stream needs a temporary shovel: see 'rmqctl help reference/messages'"
+    "Fetch messages from a queue and requeue them, unless --remove or --reject is set. In a quorum queue, that counts towards the delivery limit. A stream needs a temporary shovel; for all limits, see 'rmqctl help reading'"
   static override usage =
     'get_messages <queue> [--count <count>] [--where <condition> | --remove | --reject] [--raw | --output-file <file> | --summary]'
   static override examples = [

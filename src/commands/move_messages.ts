@@ -26,7 +26,7 @@ import type {ResourceRef} from '../operations/state/counts.ts'
 export default class MoveMessages extends MultiStepCommand<typeof MoveMessages> {
   static override summary = 'Move messages from one queue to another'
   static override description =
-    "Move ready messages from a queue to another queue. An interruption loses none, but can duplicate some. For details, see 'rmqctl help reference/messages'"
+    "Move ready messages from a queue to another queue. An interruption loses none, but can duplicate some. For the limits, see 'rmqctl help moves'"
   static override usage =
     'move_messages <source> <destination> [--count <count> | --header <name=value>] [--rate <messages>] [--routing-key <key>] [--to-vhost <vhost>]'
   static override examples = [

@@ -25,7 +25,7 @@ import {confirm} from '../output/prompt.ts'
 export default class RequeueMessages extends MultiStepCommand<typeof RequeueMessages> {
   static override summary = 'Return dead-lettered or failed messages to their original queues'
   static override description =
-    "Return the messages of a dead-letter or error queue to the queues that their headers name. A message without an origin remains. For details, see 'rmqctl help reference/messages'"
+    "Return the messages of a dead-letter or error queue to the queues that their headers name. A message without an origin remains. For the limits, see 'rmqctl help moves'"
   static override usage =
     'requeue_messages <queue> [--count <count> | --header <name=value>] [--rate <messages>] [--yes]'
   static override examples = [

@@ -110,7 +110,7 @@ export interface Outcome {
 /** What a run reports about the broker. An internal error (70) or an undocumented exit code is `invalid`. */
 export type Claim = 'done' | 'unchanged' | 'incomplete' | 'invalid'
 
-/** @see docs/reference/exit-codes.md */
+/** @see docs/reference/command-line.md */
 export function readClaim({exitCode, output}: Outcome): Claim {
   if (exitCode === 0) return 'done'
   if (exitCode === 2 || /\bnothing was (changed|moved|switched|removed)\b/i.test(output)) return 'unchanged'

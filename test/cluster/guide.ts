@@ -1,4 +1,4 @@
-import {pages, parseCodeBlocks} from '../helpers/pages.ts'
+import {parseCodeBlocks, readSection, readWalkthrough} from '../helpers/pages.ts'
 
 /** A command line of the guide, with the exit code from its comment. */
 export interface GuideLine {
@@ -8,11 +8,12 @@ export interface GuideLine {
   output?: string
 }
 
-/** Reads the command lines for a RabbitMQ version from docs/guides/clustering.md. */
+/** Reads the command lines for a RabbitMQ version from the guide to clusters and the walk-throughs. */
 export function readGuideLines(version: string): GuideLine[] {
-  const sections = (pages['docs/guides/clustering.md'] ?? '').split(/^## /m)
-  const section = sections.find((text) => version.startsWith(/: (\d+\.\d+)\n/.exec(text)?.[1] ?? '-')) ?? ''
-  return parseCodeBlocks(section)
+  const text = version.startsWith('3.')
+    ? readWalkthrough('cluster-3.10')
+    : readSection('docs/guides/clusters.md', 'Create a cluster') + readWalkthrough('cluster-4.0')
+  return parseCodeBlocks(text)
     .filter(({language}) => language === 'sh')
     .flatMap(({text: script, output}) => {
       const lines = script.trimEnd().split('\n')

@@ -1,10 +1,11 @@
-import {readdirSync, readFileSync} from 'node:fs'
+import {globSync, readdirSync, readFileSync} from 'node:fs'
+import {join} from 'node:path'
 import {stripVTControlCharacters} from 'node:util'
-
 import {describe, expect, it} from 'vitest'
-
 import {commandGroups, helpPages} from '../../src/cli/parser/help_groups.ts'
 import {identifyTool} from '../../src/cli/parser/tools.ts'
+import {pages} from '../helpers/pages.ts'
+import {root} from '../helpers/paths.ts'
 import {run, runAs, withStreams} from '../helpers/run.ts'
 
 describe('help', () => {
@@ -156,11 +157,12 @@ describe('the guides and the reference in help', () => {
 
   it.each([
     ['kubernetes', 'Kubernetes'],
+    ['k8s', 'Kubernetes'],
     ['guides/kubernetes', 'Kubernetes'],
     ['getting-started', 'Getting started'],
     ['exit-codes', 'Exit codes'],
     ['reference/definitions', 'Definitions files'],
-    ['tls', 'TLS and self-signed certificates'],
+    ['tls', 'TLS'],
   ])('include %s, but not in compatibility mode', async (name, title) => {
     expect((await run('help', name)).stdout.split('\n')[0]).toBe(title)
     expect(await runAs('rabbitmqctl', {}, 'help', name)).toMatchObject({exitCode: 64, stdout: ''})
@@ -173,6 +175,36 @@ describe('the guides and the reference in help', () => {
     ['ssh', null],
   ])('that the name %s hides are named at its end', async (name, hidden) => {
     expect((await run('help', name)).stdout.match(/(?<=^See also: rmqctl help ).*/gm)).toEqual(hidden)
+  })
+
+  it('show a section without the rest of its page', async () => {
+    const [{stdout: section}, {stdout: page}] = [await run('help', 'docker'), await run('help', 'containers')]
+    expect(page).toContain(section)
+    expect([page, section].map((text) => text.includes('--kubernetes'))).toEqual([true, false])
+  })
+
+  it('list a section once, below its page', async () => {
+    expect((await run('help', 'guides')).stdout).toMatch(/^ {2}containers .*\n {4}docker +Docker\n {4}ci /m)
+  })
+
+  it.each(
+    `authentication blue-green-migration breaking-changes bulk-operations clustering configuration-drift data-sources docker
+    guarantees install known-limitations managed-brokers message-loss node-commands queue-behaviour replace-rabbitmqadmin
+    replace-rabbitmqctl reverse-proxy rolling-restart routing shovels-and-federation ssh stability windows`.split(
+      /\s+/,
+    ),
+  )('have the subject %s', async (name) => {
+    expect(await run('help', name)).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^.+\n-+\n/)})
+  })
+
+  it('include every page that an error, a help text or a page points to', async () => {
+    const texts = [
+      ...globSync('{src,scripts}/**/*.ts', {cwd: root}).map((file) => readFileSync(join(root, file), 'utf8')),
+      ...Object.values(pages),
+    ]
+    const names = new Set(texts.flatMap((text) => text.match(/(?<=rmqctl help )[a-z][\w/-]+(?=['"`\n])/g) ?? []))
+    expect(names).toContain('replacements')
+    for (const name of names) expect(await run('help', name), name).toMatchObject({exitCode: 0})
   })
 
   it('are completed', async () => {

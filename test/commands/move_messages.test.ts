@@ -21,7 +21,7 @@ describe('move_messages', () => {
   })
 
   it('refers to the guide for --exchange', async () => {
-    const stderr = expect.stringContaining('rmqctl help guides/messages')
+    const stderr = expect.stringContaining('rmqctl help shovels')
     expect(await run('move_messages', 'a', '--exchange', 'events')).toMatchObject({exitCode: 64, stderr})
   })
 

@@ -11,6 +11,16 @@ export const pages: Record<string, string> = Object.fromEntries(
   ),
 )
 
+/** Returns a section of a page, from its heading of level two to the next. */
+export function readSection(page: string, title: string): string {
+  const section = pages[page]?.split(/^(?=## )/m).find((text) => text.startsWith(`## ${title}\n`))
+  if (!section) throw new Error(`${page} has no section "${title}".`)
+  return section
+}
+
+/** Returns a walk-through that teaches RabbitMQ, and so is no page of the manual. Its examples are run like those of a page. */
+export const readWalkthrough = (name: string): string => read(`test/data/walkthroughs/${name}.md`)
+
 export interface CodeBlock {
   language: string
   text: string

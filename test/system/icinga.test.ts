@@ -11,9 +11,9 @@ import {GuideRunner} from '../helpers/live/guide_runner.ts'
 import {Icinga} from '../helpers/live/icinga.ts'
 import {fillQueue} from '../helpers/live/queue_messages.ts'
 import {createVhost, sendRequest} from '../helpers/live/requests.ts'
-import {pages, parseCodeBlocks} from '../helpers/pages.ts'
+import {parseCodeBlocks, readSection} from '../helpers/pages.ts'
 
-const page = pages['docs/guides/monitoring.md'] ?? ''
+const page = readSection('docs/guides/troubleshooting.md', 'Monitor with Nagios or Icinga')
 const icinga = new Icinga()
 const passwordFile = join(icinga.directory, 'rabbitmq-password')
 let broker: StartedBroker

@@ -14,7 +14,7 @@ import {CertificateAuthority} from '../helpers/certificates.ts'
 import {startNode} from '../helpers/live/dedicated_brokers.ts'
 import {startKubernetes} from '../helpers/live/kubernetes.ts'
 import {polling, Workstation} from '../helpers/live/routes.ts'
-import {root} from '../helpers/paths.ts'
+import {readSection} from '../helpers/pages.ts'
 import {findUnusedPort} from '../helpers/servers.ts'
 
 const ca = new CertificateAuthority()
@@ -127,8 +127,7 @@ describe('--kubernetes', () => {
   })
 
   it('needs only the Role of the guide', async () => {
-    const [, role = ''] =
-      /^```yaml\n(.*?)^```/ms.exec(readFileSync(join(root, 'docs/guides/kubernetes.md'), 'utf8')) ?? []
+    const [, role = ''] = /^```yaml\n(.*?)^```/ms.exec(readSection('docs/guides/containers.md', 'Kubernetes')) ?? []
     await kubernetes.addContext('guide', 'prod', parse(role).rules)
     for (const command of [['list_vhosts'], ['eval', '1.']])
       expect(await user.run([...target, '--kube-context', 'guide', ...command])).toMatchObject({exitCode: 0})

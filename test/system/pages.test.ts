@@ -4,21 +4,22 @@ import {describe, it, onTestFinished} from 'vitest'
 
 import {startNode} from '../helpers/live/dedicated_brokers.ts'
 import {GuideRunner} from '../helpers/live/guide_runner.ts'
-import {pages, parseSteps} from '../helpers/pages.ts'
+import {pages, parseSteps, readSection, readWalkthrough} from '../helpers/pages.ts'
 
-/** Other tests run these pages, on a stock broker, with TLS or on several nodes. */
+/** Other tests run these pages and sections, on a stock broker, with TLS or on several nodes. */
 const excluded = [
-  'README.md',
-  'docs/getting-started.md',
-  'docs/guides/docker.md',
-  'docs/guides/tls.md',
-  'docs/guides/replace-rabbitmqctl.md',
-  'docs/guides/clustering.md',
-  'docs/guides/blue-green-migration.md',
+  pages['README.md'],
+  pages['docs/getting-started.md'],
+  pages['docs/guides/containers.md'],
+  readSection('docs/guides/connecting.md', 'TLS'),
+  readSection('docs/guides/replacing-the-tools.md', 'Replace rabbitmqctl'),
+  readSection('docs/guides/clusters.md', 'Create a cluster'),
+  readSection('docs/guides/clusters.md', 'Migrate to another cluster'),
 ]
 
-for (const [page, text] of Object.entries(pages)) {
-  if (!parseSteps(text).some(({isTested}) => isTested) || excluded.includes(page)) continue
+for (const [page, whole] of Object.entries({...pages, tutorial: readWalkthrough('tutorial')})) {
+  const text = excluded.reduce((rest: string, part = '') => rest.replace(part, ''), whole)
+  if (!parseSteps(text).some(({isTested}) => isTested)) continue
   describe(page, () => {
     it('has examples that run in order on a new broker and print the documented output', async () => {
       const broker = await startNode()

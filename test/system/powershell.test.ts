@@ -13,14 +13,14 @@ import {installCondaPackages} from '../helpers/broker/conda.ts'
 import {fillQueue} from '../helpers/live/queue_messages.ts'
 import {createVhost, sendRequest} from '../helpers/live/requests.ts'
 import {broker} from '../helpers/live/shared_broker.ts'
-import {pages, parseCodeBlocks} from '../helpers/pages.ts'
+import {parseCodeBlocks, readSection} from '../helpers/pages.ts'
 import {program} from '../helpers/paths.ts'
 
 const vhost = 'powershell'
 const user = 'powershell-app'
 const home = mkdtempSync(join(tmpdir(), 'rmqctl-powershell-'))
 const [inlineJson = '', pipes = '', loadCompletion = ''] = parseCodeBlocks(
-  pages['docs/guides/windows-and-macos.md'] ?? '',
+  readSection('docs/guides/replacing-the-tools.md', 'Windows and PowerShell'),
 )
   .filter(({language}) => language === 'powershell')
   .map(({text}) => text.replaceAll('orders', vhost).replace(' app ', ` ${user} `))

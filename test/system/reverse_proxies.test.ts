@@ -5,14 +5,14 @@ import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 import {callApi} from '../helpers/broker/api.ts'
 import {broker} from '../helpers/live/shared_broker.ts'
 import {createToolLink, runRmqctl} from '../helpers/live/tools.ts'
-import {pages, parseCodeBlocks} from '../helpers/pages.ts'
+import {parseCodeBlocks, readSection} from '../helpers/pages.ts'
 import {ReverseProxies, type TraefikOptions} from '../helpers/reverse_proxies.ts'
 
 const proxies = new ReverseProxies()
 
-/** Reads the settings from docs/guides/reverse-proxy.md, with the port of the test's broker. */
+/** Reads the settings from the guide, with the port of the test's broker. */
 const documented = (blockLanguage: string) =>
-  parseCodeBlocks(pages['docs/guides/reverse-proxy.md'] ?? '')
+  parseCodeBlocks(readSection('docs/guides/connecting.md', 'Reverse proxies'))
     .filter(({language}) => language === blockLanguage)
     .map(({text}) => text.replaceAll(':15672', `:${broker.managementPort}`))
 

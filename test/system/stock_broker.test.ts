@@ -10,7 +10,7 @@ import {shellJoin} from '../../src/lib/shell_quote.ts'
 import {callApi} from '../helpers/broker/api.ts'
 import {type StartedBroker, startBroker} from '../helpers/broker/index.ts'
 import {GuideRunner} from '../helpers/live/guide_runner.ts'
-import {pages, parseCodeBlocks} from '../helpers/pages.ts'
+import {pages, parseCodeBlocks, readSection} from '../helpers/pages.ts'
 import {findUnusedPort, Servers} from '../helpers/servers.ts'
 
 /** The broker does not listen on this address, so only the relayed ports are open there. */
@@ -48,7 +48,7 @@ afterAll(async () => {
 
 /** Opens a shell whose only setting is the URL, with RabbitMQ's own tools and a stand-in for `docker exec` in PATH. */
 async function openShell(page = '') {
-  const shell = new GuideRunner({...broker, url}, pages[page] ?? '')
+  const shell = new GuideRunner({...broker, url}, page)
   onTestFinished(async () => {
     shell.remove()
     for (const path of ['/vhosts/orders', '/vhosts/shop', '/users/billing', '/users/app'])
@@ -77,11 +77,11 @@ async function expectSuccess(shell: GuideRunner, script: string): Promise<string
 
 describe('a stock broker in a container', () => {
   it('runs the examples of README.md', async () => {
-    await (await openShell('README.md')).expectStepsToMatch()
+    await (await openShell(pages['README.md'])).expectStepsToMatch()
   })
 
   it('runs the examples of docs/getting-started.md', async () => {
-    await (await openShell('docs/getting-started.md')).expectStepsToMatch()
+    await (await openShell(pages['docs/getting-started.md'])).expectStepsToMatch()
   })
 
   it('is awaited with the command that an error suggests while it boots', async () => {
@@ -102,13 +102,13 @@ describe('a stock broker in a container', () => {
   })
 
   it('runs the examples and the CI jobs of the Docker guide', async () => {
-    const page = 'docs/guides/docker.md'
+    const page = pages['docs/guides/containers.md'] ?? ''
     const shell = await openShell(page)
     onTestFinished(async () => {
       await broker.tool('rabbitmq-plugins', ['disable', 'rabbitmq_shovel'])
     })
     await shell.expectStepsToMatch()
-    const [, github, gitlab] = parseCodeBlocks(pages[page] ?? '')
+    const [github, gitlab] = parseCodeBlocks(page)
       .filter(({language}) => language === 'yaml')
       .map(({text}) => parse(text.replaceAll(/\$\{\{.*?\}\}/g, 'mq')))
     const jobs: string[][] = [github.jobs.test.steps.map(({run = ''}) => run), gitlab.test.script]
@@ -135,7 +135,7 @@ describe("a script on a stock broker's host", () => {
   }
 
   it('runs as the guide to replacing rabbitmqctl shows', async () => {
-    const shell = await openShell('docs/guides/replace-rabbitmqctl.md')
+    const shell = await openShell(readSection('docs/guides/replacing-the-tools.md', 'Replace rabbitmqctl'))
     await shell.expectStepsToMatch()
   })
 

@@ -8,11 +8,11 @@ import {expect, it, onTestFinished} from 'vitest'
 import {CertificateAuthority} from '../helpers/certificates.ts'
 import {startNode} from '../helpers/live/dedicated_brokers.ts'
 import {GuideRunner} from '../helpers/live/guide_runner.ts'
-import {pages} from '../helpers/pages.ts'
+import {readSection} from '../helpers/pages.ts'
 import {requireProgram} from '../helpers/programs.ts'
 import {findUnusedPort} from '../helpers/servers.ts'
 
-it('docs/guides/tls.md has examples that run on a broker with a self-signed certificate', async () => {
+it('the guide to TLS has examples that run on a broker with a self-signed certificate', async () => {
   const clientCa = new CertificateAuthority()
   onTestFinished(() => rmSync(clientCa.directory, {recursive: true}))
   const client = clientCa.sign('client', 'DNS:client.example')
@@ -36,7 +36,10 @@ it('docs/guides/tls.md has examples that run on a broker with a self-signed cert
   })
   onTestFinished(() => broker.stop())
 
-  const guide = new GuideRunner({...broker, url: `https://127.0.0.1:${port}`}, pages['docs/guides/tls.md'] ?? '')
+  const guide = new GuideRunner(
+    {...broker, url: `https://127.0.0.1:${port}`},
+    readSection('docs/guides/connecting.md', 'TLS'),
+  )
   onTestFinished(guide.remove)
   const files = {'ca.pem': certfile, 'client.pem': client.cert, 'client.key': client.key}
   for (const [name, source] of Object.entries(files)) copyFileSync(source, join(guide.directory, name))

@@ -1,6 +1,5 @@
 /** Lays out a Markdown page as plain text. Import it only to show a page, since it loads marked. */
 
-import {readFileSync} from 'node:fs'
 import {dirname, resolve} from 'node:path'
 import {lexer, type MarkedToken, type Token, type Tokens} from 'marked'
 import {bold, type Output} from '../../output/io.ts'
@@ -18,15 +17,22 @@ const indent = (lines: string[], margin = '  ') => lines.map((line) => line && m
 const wrap = (text: string, width: number, indent = 0) => wrapText(text, width, {indent, keepsWords: true})
 const joinBlocks = (blocks: string[][]) => blocks.flatMap((lines) => (lines.length > 0 ? ['', ...lines] : [])).slice(1)
 
+/** Returns the name by which GitHub links to a heading. */
+const toAnchor = (heading: string) =>
+  heading
+    .toLowerCase()
+    .replaceAll(/^#+ |[^\w -]/g, '')
+    .replaceAll(' ', '-')
+
 /** Formats one page of the guides or the reference. Widths are in columns. @see https://marked.js.org/using_pro#lexer */
 export class DocFormatter {
-  readonly #file: string
+  readonly #page: DocPage
   readonly #pages: readonly DocPage[]
   readonly #stream: Output
 
   /** @param pages all help pages; a link to one of them is shown as `rmqctl help NAME` */
-  constructor(file: string, pages: readonly DocPage[], stream: Output) {
-    this.#file = file
+  constructor(page: DocPage, pages: readonly DocPage[], stream: Output) {
+    this.#page = page
     this.#pages = pages
     this.#stream = stream
   }
@@ -34,7 +40,7 @@ export class DocFormatter {
   /** Returns the page without a trailing newline. Code blocks are not wrapped, so that they can be copied. */
   format(): string {
     const width = Math.min((this.#stream.isTTY && this.#stream.columns) || pipeWidth, maxWidth)
-    return this.#formatBlocks(lexer(readFileSync(this.#file, 'utf8')), width).join('\n')
+    return this.#formatBlocks(lexer(this.#page.text), width).join('\n')
   }
 
   #formatBlocks(tokens: Token[], width: number): string[] {
@@ -119,12 +125,15 @@ export class DocFormatter {
   #formatLink(text: string, href: string): string {
     if (URL.canParse(href)) return href.endsWith(text) ? text : `${text} (${href})`
     const [path = '', anchor = ''] = href.split('#')
-    const file = resolve(dirname(this.#file), path)
-    const page = this.#pages.find((each) => each.file === file)
-    const heading = anchor.replaceAll('-', ' ')
+    const file = path ? resolve(dirname(this.#page.file), path) : this.#page.file
+    const pages = this.#pages.filter((each) => each.file === file)
+    const section = pages.find(({title}) => toAnchor(title) === anchor)
+    const page = section ?? pages[0]
+    const isShown = !path && this.#page.text.match(/^#+ .*/gm)?.some((heading) => toAnchor(heading) === anchor)
+    const hasHeading = anchor && anchor !== toAnchor(text) && (isShown || !section)
     const places = [
-      ...(heading && heading !== text.toLowerCase().replaceAll('-', ' ') ? [`"${heading}"`] : []),
-      ...(path ? [page ? `rmqctl help ${page.name}` : file] : []),
+      ...(hasHeading ? [`"${anchor.replaceAll('-', ' ')}"`] : []),
+      ...(isShown ? [] : [page ? `rmqctl help ${page.name}` : file]),
     ]
     return places.length === 0 ? text : `${text} (see ${places.join(' in ')})`
   }

@@ -13,7 +13,7 @@ import {
 } from '../../output/description_list.ts'
 import {bold, type Output} from '../../output/io.ts'
 import {listPluginCommands} from '../oclif/plugins.ts'
-import {type DocPage, docSections, formatSeeAlso, listDocPages, readTitle} from '../parser/doc_pages.ts'
+import {type DocPage, docSections, formatSeeAlso, listDocPages, withoutAliases} from '../parser/doc_pages.ts'
 import {connectionFlags, generalFlags, yesFlag} from '../parser/flags.ts'
 import {commandGroups, compareHeadings, groupOf, helpPages, sectionOf} from '../parser/help_groups.ts'
 import type {Invocation} from '../parser/invocation.ts'
@@ -126,7 +126,7 @@ export async function formatPage(invocation: HelpTopic, name: string, stream: Ou
   const page = pages.find((each) => each.name === name || each.fullName === name)
   if (!page) return undefined
   const {DocFormatter} = await import('./doc_formatter.ts')
-  return new DocFormatter(page.file, pages, stream).format() + formatSeeAlso(pages, name)
+  return new DocFormatter(page, pages, stream).format() + formatSeeAlso(pages, name)
 }
 
 /** Formats `help commands` (those of the topic, if any), `help options`, or a command group such as `topology`. */
@@ -159,7 +159,8 @@ function formatSections(sections: Section[], stream: Output): string {
 
 /** Formats `help guides` or `help reference`. */
 function formatDocIndex(pages: readonly DocPage[], stream: Output): string {
-  const list = formatSections([['Pages', pages.map((page) => [page.name, readTitle(page)])]], stream)
+  const toItem = ({name, title, text}: DocPage) => [text.startsWith('## ') ? `  ${name}` : name, title] as const
+  const list = formatSections([['Pages and their sections', withoutAliases(pages).map(toItem)]], stream)
   const command = stream.isInteractive ? 'rmqctl help <page>' : 'rmqctl help <page> | less'
   return `${list}\n\n${formatParagraph(`To read a page, run '${command}'. See also 'man rmqctl'.`, getWrapWidth(stream))}`
 }

@@ -8,19 +8,24 @@ import type {Invocation} from './invocation.ts'
 /** The directories of `docs` whose files are help pages. `rmqctl help SECTION` lists the pages in one directory. */
 export const docSections: readonly string[] = ['guides', 'reference']
 
+/** A Markdown file, or a section of one. The comment `<!-- help: NAME … -->` below its heading gives either more names. */
 export interface DocPage {
+  /** The directory, such as `guides`. */
   section: string
-  /** The name with its section, such as `guides/kubernetes`. `rmqctl help` always accepts it. */
+  /** The name with its directory, such as `guides/kubernetes`. `rmqctl help` always accepts it. */
   fullName: string
   /** The shortest name that `rmqctl help` accepts, such as `kubernetes`; `fullName` if that name is taken. */
   name: string
   /** The absolute path of the Markdown file. */
   file: string
+  title: string
+  /** The Markdown, beginning with the title. */
+  text: string
 }
 
 type Program = Pick<Invocation, 'manifest' | 'tool'>
 
-/** Lists the guides, then the reference pages; none if `docs` was removed, as in some container images. */
+/** Lists the guides, then the reference pages, once for each name; none if `docs` was removed, as in some images. */
 export function listDocPages({manifest, tool}: Program): DocPage[] {
   const takenNames = new Set([...manifest.commands.keys(), ...tool.subtopics, ...helpPages, ...docSections])
   const docs = join(manifest.config.root, 'docs')
@@ -28,11 +33,10 @@ export function listDocPages({manifest, tool}: Program): DocPage[] {
   for (const section of docSections) {
     // Getting started is a guide, although it lies beside the index.
     const directories = section === 'guides' ? [docs, join(docs, section)] : [join(docs, section)]
-    for (const file of directories.flatMap(listPageFiles)) {
-      const shortName = basename(file, '.md')
-      const fullName = `${section}/${shortName}`
-      pages.push({section, fullName, name: takenNames.has(shortName) ? fullName : shortName, file})
-      takenNames.add(shortName)
+    for (const page of directories.flatMap(listPageFiles).flatMap(readPages)) {
+      const fullName = `${section}/${page.name}`
+      pages.push({...page, section, fullName, name: takenNames.has(page.name) ? fullName : page.name})
+      takenNames.add(page.name)
     }
   }
   return pages
@@ -43,6 +47,21 @@ function listPageFiles(directory: string): string[] {
   return names.filter((name) => name.endsWith('.md') && name !== 'README.md').map((name) => join(directory, name))
 }
 
+/** Returns a file under each of its names, and then its named sections. */
+function readPages(file: string): Omit<DocPage, 'section' | 'fullName'>[] {
+  const whole = readFileSync(file, 'utf8')
+  const [, ...sections] = whole.split(/^(?=## )/m)
+  return [whole, ...sections].flatMap((text) => {
+    const [, title = '', words] = /^#+ (.*)\s+(?:<!-- help: (.*) -->)?/.exec(text) ?? []
+    const names = [...(text === whole ? [basename(file, '.md')] : []), ...(words?.split(' ') ?? [])]
+    return names.map((name) => ({name, file, title, text}))
+  })
+}
+
+/** Keeps each page only under its first name. */
+export const withoutAliases = (pages: readonly DocPage[]): DocPage[] =>
+  pages.filter(({text}, index) => text !== pages[index - 1]?.text)
+
 /** Lists what `rmqctl help` accepts besides commands and topics, for completion and suggestions. */
 export const listPageNames = (program: Program): string[] => [
   ...helpPages,
@@ -50,16 +69,14 @@ export const listPageNames = (program: Program): string[] => [
   ...listDocPages(program).map(({name}) => name),
 ]
 
-export const readTitle = ({file}: DocPage): string => /^# (.*)/m.exec(readFileSync(file, 'utf8'))?.[1] ?? ''
-
 /** Lists the three pages that mention a word most often. */
 export function searchDocPages(pages: readonly DocPage[], word: string): DocPage[] {
   if (!/^\w[\w -]{2,}$/.test(word)) return []
   const pattern = new RegExp(`\\b${word}s?\\b`, 'gi')
-  return pages
-    .map((page) => ({page, matches: [...readFileSync(page.file, 'utf8').matchAll(pattern)]}))
+  return withoutAliases(pages)
+    .map((page) => ({page, matches: [...page.text.matchAll(pattern)]}))
     .filter(({matches}) => matches.length > 0)
-    .sort((a, b) => b.matches.length - a.matches.length)
+    .sort((a, b) => b.matches.length - a.matches.length || a.page.text.length - b.page.text.length)
     .slice(0, 3)
     .map(({page}) => page)
 }

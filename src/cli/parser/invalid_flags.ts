@@ -66,7 +66,7 @@ const commandAdvice: Record<string, string> = {
   'declare_binding --queue': '<destination> is an argument',
   'delete_binding --queue': '<destination> is an argument',
   'move_messages --queue': '<source> and <destination> are arguments',
-  'move_messages --exchange': "to move messages to an exchange, see 'rmqctl help guides/messages'",
+  'move_messages --exchange': "to move messages to an exchange, see 'rmqctl help shovels'",
   'declare_queue --durable': 'queues are durable unless you add --transient',
   'declare_queue --dead-letter-exchange': 'use --argument x-dead-letter-exchange=NAME, or a policy',
   'declare_queue --max-length': 'use --argument x-max-length=COUNT, or a policy',

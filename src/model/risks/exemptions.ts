@@ -71,7 +71,7 @@ const deadLetteredPoison: Exemption = ({cause, isDeadLettered}) => cause === 'de
 /** Unconfirmed dead letters cannot be moved, but a migration does not finish while the old cluster holds any. */
 const heldDeadLetters: Exemption = ({cause, fields}) => cause === 'dead-letter-strategy' && fields.length === 0
 
-/** The risks that need no `--allow-data-loss`. docs/reference/message-loss.md lists them. */
+/** The risks that need no `--allow-data-loss`. docs/reference/safety.md lists them. */
 const exemptions: Record<Operation, readonly Exemption[]> = {
   move: [longTimeLimit],
   restore: [longTimeLimit, slowExpiry],

@@ -83,7 +83,7 @@ function summarize({exchange, messages: {routingKey}, routed, queues}: ExchangeD
   return lines
 }
 
-/** Returns the machine-readable form of an exchange description, which docs/reference/messages.md describes. */
+/** Returns the machine-readable form of an exchange description, which docs/reference/formats.md describes. */
 export function exchangeDescriptionToJson({vhost, exchange, routed, queues, routes}: ExchangeDescription): JsonObject {
   const {name, type, durable, auto_delete, internal, policy} = exchange
   return omitUndefined({

@@ -152,7 +152,7 @@ export const nodeToJson = ({name, status, version, commands, reason, durationMs}
   ...(reason !== undefined && {reason}),
 })
 
-/** Converts a plan and its result, if it was run, to the machine-readable form that docs/guides/rolling-restart.md describes. */
+/** Converts a plan and its result, if it was run, to the machine-readable form that docs/reference/formats.md describes. */
 export function reportToJson(
   status: RestartStatus,
   plan: RestartPlan,

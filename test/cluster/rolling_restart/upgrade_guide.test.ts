@@ -12,10 +12,12 @@ import {matchesVersion} from '../../helpers/broker/versions.ts'
 import {NodeControl} from '../../helpers/live/node_control.ts'
 import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
 import {Workload} from '../../helpers/live/workload.ts'
-import {pages, parseCodeBlocks} from '../../helpers/pages.ts'
+import {parseCodeBlocks, readSection} from '../../helpers/pages.ts'
 import {program} from '../../helpers/paths.ts'
 
-const [upgradeScript = '', exports = '', ...steps] = parseCodeBlocks(pages['docs/guides/upgrade.md'] ?? '')
+const [upgradeScript = '', exports = '', ...steps] = parseCodeBlocks(
+  readSection('docs/guides/clusters.md', 'Upgrade a cluster'),
+)
   .filter(({language}) => language === 'bash')
   .map(({text}) => text)
 
@@ -39,7 +41,7 @@ const policies = {
 }
 
 // The tests are the steps of one upgrade, so each needs those before it.
-describe('the commands of docs/guides/upgrade.md, on three nodes under load', {timeout: 1_200_000}, () => {
+describe('the commands of the upgrade guide, on three nodes under load', {timeout: 1_200_000}, () => {
   let cluster: Cluster
   let control: NodeControl
   let mq1: Broker

@@ -29,7 +29,7 @@ export class GuideRunner {
     mkdirSync(join(this.directory, 'bin'))
     symlinkSync(program, join(this.directory, 'bin/rmqctl'))
     writeFileSync(join(this.directory, '.mq-password'), broker.password)
-    // Readers have this profile after following docs/getting-started.md.
+    // Readers have this profile after following docs/guides/connecting.md.
     const profile = [`url = "${broker.url}"`, `username = "${broker.username}"`, 'password_file = "../../.mq-password"']
     mkdirSync(join(this.directory, '.config/rmqctl'), {recursive: true})
     writeFileSync(join(this.directory, '.config/rmqctl/config.toml'), ['[default]', ...profile, ''].join('\n'))

@@ -10,6 +10,12 @@ import {pages, parseCodeBlocks} from '../../helpers/pages.ts'
 
 const page = pages['docs/guides/definitions.md'] ?? ''
 const guide = new GuideRunner(broker, page)
+const settings = parseCodeBlocks(page).flatMap(({language, text}) => (language === 'yaml' ? [parse(text)] : []))
+
+function listGithubSteps(event: string): string[] {
+  const steps: {run?: string; if?: string}[] = settings.find((each) => each.jobs).jobs.rabbitmq.steps
+  return steps.filter((step) => step.if?.includes(`'${event}'`) ?? true).flatMap(({run}) => run ?? [])
+}
 
 beforeAll(async () => {
   for (const path of ['/vhosts/orders', '/permissions/orders/guest'])
@@ -21,9 +27,7 @@ afterAll(async () => {
 })
 
 it('docs/guides/definitions.md has settings for GitHub and GitLab whose steps show the plan, apply it and agree', async () => {
-  const settings = parseCodeBlocks(page).flatMap(({language, text}) => (language === 'yaml' ? [parse(text)] : []))
-  const {jobs} = settings.find((each) => each.jobs)
-  const github = jobs.rabbitmq.steps.flatMap(({run}: {run?: string}) => run ?? [])
+  const github = listGithubSteps('push')
   const {before_script: first, plan, apply} = settings.find((each) => each.plan)
   await guide.run('mkdir definitions')
   const file = guide.steps.find(({script}) => script.includes('cat > orders.yaml'))
@@ -36,12 +40,10 @@ it('docs/guides/definitions.md has settings for GitHub and GitLab whose steps sh
   expect((await guide.run('rmqctl diff --prune --exit-code definitions')).exitCode).toBe(0)
 })
 
-it('docs/guides/configuration-drift.md has a workflow that fails only on drift', async ({onTestFinished}) => {
-  const driftPage = pages['docs/guides/configuration-drift.md'] ?? ''
-  const runner = new GuideRunner(broker, driftPage)
+it('the scheduled run of that workflow fails only on drift', async ({onTestFinished}) => {
+  const runner = new GuideRunner(broker, page)
   onTestFinished(runner.remove)
-  const {jobs} = parse(parseCodeBlocks(driftPage).find(({language}) => language === 'yaml')?.text ?? '')
-  const workflow = jobs.drift.steps.flatMap(({run}: {run?: string}) => run ?? []).join('\n')
+  const workflow = listGithubSteps('schedule').join('\n')
   await runner.run('mkdir definitions\necho "{rmqctl: {vhost: orders}, policies: []}" > definitions/orders.yaml')
   await runner.run('rmqctl apply --prune definitions')
   expect(await runner.run(workflow)).toMatchObject({exitCode: 0})

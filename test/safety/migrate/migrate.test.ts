@@ -18,7 +18,7 @@ import {encodeMqttConnect} from '../../helpers/live/mqtt_client.ts'
 import {drainQueue, fillQueue} from '../../helpers/live/queue_messages.ts'
 import {createVhost, sendRequest} from '../../helpers/live/requests.ts'
 import {isVersionAtLeast} from '../../helpers/live/version.ts'
-import {pages} from '../../helpers/pages.ts'
+import {readSection} from '../../helpers/pages.ts'
 
 const vhost = 'ä shop'
 const v = encodeURIComponent(vhost)
@@ -84,7 +84,7 @@ class App {
 
 describe('migrate', {timeout: 600_000}, () => {
   it('works as documented', async () => {
-    const guide = new GuideRunner(green, pages['docs/guides/blue-green-migration.md'] ?? '')
+    const guide = new GuideRunner(green, readSection('docs/guides/clusters.md', 'Migrate to another cluster'))
     copyFileSync(configPath, join(guide.directory, '.config/rmqctl/config.toml'))
     for (const step of guide.steps) {
       const {exitCode, output} = await guide.runStep(step)

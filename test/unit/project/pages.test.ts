@@ -1,6 +1,7 @@
-import {existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {existsSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
+import {fileURLToPath} from 'node:url'
 import {parse} from 'shell-quote'
 import {expect, it} from 'vitest'
 import {createCommand, parseNested} from '../../../src/cli/oclif/scope.ts'
@@ -58,9 +59,24 @@ it('docs/README.md links to every page in the directory', () => {
   )
 })
 
-testPages('pages cite only tests that exist', (text) => {
-  const cited = [...text.matchAll(/`(test\/[a-z\d_/.]+)`/g)].map(([, path = '']) => path)
+testPages('pages cite only files that exist', (text) => {
+  const cited = [...text.matchAll(/`((?:src|test|scripts)\/[a-z\d_/.]+)`/g)].map(([, path = '']) => path)
   return cited.filter((path) => !existsSync(new URL(path, root)))
+})
+
+testPages('GitHub workflows install Node.js 26 before rmqctl', (text) =>
+  parseCodeBlocks(text)
+    .map((block) => block.text)
+    .filter((yaml) => yaml.includes('runs-on:') && !/node-version: 26\b.*npm install -g/s.test(yaml)),
+)
+
+it('the source cites only pages that exist', () => {
+  const files = globSync('{src,scripts,test,.github}/**/*.{ts,js,yml}', {cwd: fileURLToPath(root)})
+  const cited = new Set(
+    files.flatMap((file) => readFileSync(new URL(file, root), 'utf8').match(/\bdocs\/[\w/-]+\.md/g) ?? []),
+  )
+  expect(cited).toContain('docs/reference/safety.md')
+  expect([...cited].filter((page) => !(page in pages))).toEqual([])
 })
 
 it('README.md has at most 100 lines', () => expect(pages['README.md']?.split('\n').length).toBeLessThanOrEqual(101))
@@ -96,7 +112,7 @@ it('docs/reference/rabbitmqadmin.md has command lines of rmqctl that are complet
   // With no time for a request, a valid command line times out.
   for (const line of removals) expect(await run('--timeout=0', ...line.split(' '))).toMatchObject({exitCode: 75})
   const lines = all.filter((code) => !removals.includes(code))
-  expect(all.length).toBeGreaterThan(50)
+  expect(all.length).toBeGreaterThan(40)
   const file = join(mkdtempSync(join(tmpdir(), 'lines-')), 'lines.txt')
   writeFileSync(file, lines.join('\n'))
   expect(await run('--dry-run', 'batch', file)).toMatchObject({

@@ -34,27 +34,19 @@ describe('the page on parity', () => {
     expect(parityPage([], [], [], ['def', 'abc'])).toContain('\nThe results are from commits `abc`, `def`, which')
   })
 
-  it('counts the comparisons that agree, and gives the reasons for the others', () => {
-    expect(row(page, '`list_users`')).toEqual([
-      '| `list_users` | rabbitmqctl, diagnostics | yes | 1 of 3 |  | no pids |',
-    ])
+  it('counts the comparisons of a command that differs, and gives the reasons', () => {
+    expect(row(page, '`list_users`')).toEqual(['| `list_users` | 1 of 3 | no pids |'])
+    expect(row(page, 'rabbitmqadmin')).toEqual(['| rabbitmqadmin | 2 of 3 | a stack trace |'])
   })
 
-  it('lists commands of the same name by tool, and marks those that a version lacks', () => {
-    expect(row(page, '`grow`')).toEqual([
-      '| `grow` | queues | partial |  |  |  |',
-      '| `grow` | streams | no | n/a | 1 of 1 |  |',
-    ])
+  it('has no row for a command that matches, and names one that was not compared', () => {
+    expect(row(page, '`grow`')).toEqual([])
+    expect(page).toContain('which were not compared: `grow`.')
   })
 
-  it('has a total for each version', () => {
-    expect(row(page, 'all')[0]).toBe('| all | | | 1 of 3 (33.3 %) | 1 of 1 (100.0 %) | |')
-  })
-
-  it('has a table for rabbitmqadmin', () => {
-    expect(row(page, '`declare`')).toEqual(['| `declare` | 1 of 2 |  | a stack trace |'])
-    expect(row(page, 'options only')).toEqual(['| options only | 1 of 1 |  |  |'])
-    expect(row(page, 'all')[1]).toBe('| all | 2 of 3 |  | a stack trace |')
+  it('has totals for each version', () => {
+    expect(row(page, '3.10.8')).toEqual(['| 3.10.8 | 1 of 3 (33.3 %) | 2 of 3 (66.7 %) |'])
+    expect(row(page, '4.3')).toEqual(['| 4.3 | 1 of 1 (100.0 %) |  |'])
   })
 })
 

@@ -1,13 +1,23 @@
-import {join} from 'node:path'
+import {resolve} from 'node:path'
 
 import {expect, it} from 'vitest'
 
 import {DocFormatter} from '../../../../src/cli/help/doc_formatter.ts'
 import type {Output} from '../../../../src/output/io.ts'
-import {useConfigFile} from '../../../helpers/config_file.ts'
 
-const {file, directory, write} = useConfigFile()
-const pages = [{section: 'guides', name: 'ssh', fullName: 'guides/ssh', file: join(directory, 'ssh.md')}]
+const createPage = (name: string, file: string, title = '', text = '') => ({
+  section: 'guides',
+  name,
+  fullName: `guides/${name}`,
+  file: resolve(file),
+  title,
+  text,
+})
+const pages = [
+  createPage('ssh', 'ssh.md', 'SSH'),
+  createPage('keys', 'ssh.md', 'Host keys'),
+  createPage('own', 'own.md', 'Own'),
+]
 const long = 'one two three four five six seven eight nine'
 
 it.each([
@@ -21,7 +31,10 @@ it.each([
     'one two three four five six seven eight\n    nine\n  B: yes; C: no',
   ],
   ['shows a link to a page as a command', '[a](ssh.md#b-c)', 'a (see "b c" in rmqctl help ssh)'],
-  ['shows the URL of a link', '[a](https://b.example) [C](#c)', 'a (https://b.example) C'],
+  ['shows a link to a named section by that name', '[a](ssh.md#host-keys)', 'a (see rmqctl help keys)'],
+  ['shows the URL of a link', '[a](https://b.example)', 'a (https://b.example)'],
+  ['names no page for a heading that it shows', '## C\n\n[C](#c) [d](#c)', 'C\n-\n\nC d (see "c")'],
+  ['names its file for a heading in another section', '[C](#c)', 'C (see rmqctl help own)'],
   [
     'wraps the last column of a table',
     `|A|B|\n|-|-|\n|\`a\\|b\`|${long}|`,
@@ -33,6 +46,6 @@ it.each([
     'A: one two three four five six seven\n    eight nine\n  C: c',
   ],
 ])('a help page %s', (_, markdown, expected) => {
-  write(markdown)
-  expect(new DocFormatter(file, pages, {isTTY: true, columns: 40} as Output).format()).toBe(expected)
+  const page = createPage('part', 'own.md', 'Part', markdown)
+  expect(new DocFormatter(page, pages, {isTTY: true, columns: 40} as Output).format()).toBe(expected)
 })

@@ -124,7 +124,9 @@ const line = fc.oneof(
 const responses = [[404, notFound], [200, []], [200, {}], [204], [401, {error: 'not_authorized'}]] as const
 const response = fc.constantFrom(...responses)
 
-const documented = [...read('docs/reference/exit-codes.md').matchAll(/^\| (\d+) \|/gm)].map(([, code]) => Number(code))
+const documented = [...read('docs/reference/command-line.md').matchAll(/^\| (\d+) \|/gm)].map(([, code]) =>
+  Number(code),
+)
 
 it('no command line causes a stack trace, an internal error or an undocumented exit code', async () => {
   useFakeClock()

@@ -45,7 +45,7 @@ describe('the upgrade path', () => {
 
   it('matches the documentation', () => {
     const rows = [
-      ...String(pages['docs/guides/upgrade.md']).matchAll(
+      ...String(pages['docs/guides/clusters.md']).matchAll(
         /^\| (\d\.\d+) \| ([\d., ]+) \| ([\d.]+)(?:; 27\.0 from ([\d.]+))? \|$/gm,
       ),
     ]
