@@ -16,7 +16,8 @@ async function shutDown() {
 }
 
 for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM'] as const) process.on(signal, shutDown)
-exited.then(shutDown)
+// This stays pending while the broker runs.
+void exited.then(shutDown)
 // Keeps the process alive even after a user has closed all connections.
 setInterval(() => {}, 2 ** 30)
 

@@ -124,7 +124,8 @@ export function activateNock(): void {
   Object.assign(tls, {connect: stubConnector(realConnectors.https, 'secureConnect')})
   syncBuiltinESMExports()
   Pool.prototype.dispatch = function (request, handler) {
-    exchange(this, request, handler)
+    // `dispatch` returns at once, and the handler gets the response or the error.
+    void exchange(this, request, handler)
     return true
   }
 }

@@ -267,7 +267,8 @@ async function start(installation: Installation, ports: NodePorts[], options: St
     again: startProcess,
   } = launch(installation, ports, options)
   let failure: string | undefined
-  exited.then((reason) => {
+  // A broker that starts leaves this pending.
+  void exited.then((reason) => {
     failure = reason
   })
   const deadline = Date.now() + startTimeoutMs

@@ -34,7 +34,8 @@ function start({argv: [command, ...args], env}) {
     child.on('error', resolve).on('exit', resolve)
   })
   children.push({child, exited})
-  exited.then((how) => {
+  // This stays pending while the process runs, and never rejects.
+  void exited.then((how) => {
     if (!isShuttingDown)
       process.stdout.write(`${command} ended: ${how instanceof Error ? how.message : `exit code ${how}`}\n`)
   })

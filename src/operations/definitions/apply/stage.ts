@@ -142,9 +142,9 @@ async function writeWithoutImport(
 ): Promise<void> {
   const {client, outcomes, signal} = execution
   if (changes.length === 0 || changes.length > maxNamedObjects) return
-  // This saves the later stage of the bindings a round trip.
+  // The later stage of the bindings awaits the cached response, which saves it a round trip.
   if (execution.changes.some(({kind, action}) => kind === binding && action === 'create'))
-    prefetch(importsTopicBindings(client))
+    void prefetch(importsTopicBindings(client))
   const bindings = changes.filter(({kind}) => kind === binding).map(({item}) => item as BindingIdentity)
   // Some bindings need an import. If that cannot be determined, an import is the safe choice.
   if ((await selectBindingsToImport(client, bindings).catch(ignoreError(ToolError)))?.length !== 0) return
