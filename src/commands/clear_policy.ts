@@ -1,11 +1,12 @@
 import * as Args from '@oclif/core/args'
 import {RemovalCommand} from '../cli/base/removal.ts'
-import {type ListedPolicy, policyColumns, stringifyDefinitions} from '../cli/flags/policies.ts'
+import {policyColumns} from '../cli/flags/policies.ts'
 import {bulkFlags, bulkVhostsFlag, ifExistsFlag, vhost} from '../cli/parser/flags.ts'
 import * as policies from '../client/api/policies/index.ts'
 import type {HttpClient} from '../client/http/client.ts'
+import type {NamedPolicy} from '../model/policy.ts'
 
-export default class ClearPolicy extends RemovalCommand<typeof ClearPolicy, ListedPolicy> {
+export default class ClearPolicy extends RemovalCommand<typeof ClearPolicy, NamedPolicy> {
   static override summary = 'Delete a policy'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders limit']
   static override section = 'Policies'
@@ -19,9 +20,8 @@ export default class ClearPolicy extends RemovalCommand<typeof ClearPolicy, List
   static override wording = {one: 'policy', many: 'policies', verb: 'delete', done: 'deleted'}
 
   protected readonly targets = {
-    list: async () =>
-      stringifyDefinitions(await this.listInScope((vhost) => policies.listInVhost(this.client, 'policies', vhost))),
-    remove: ({vhost, name}: ListedPolicy, client: HttpClient) => policies.clear(client, 'policies', vhost, name),
+    list: () => this.listInScope((vhost) => policies.listInVhost(this.client, 'policies', vhost)),
+    remove: ({vhost, name}: NamedPolicy, client: HttpClient) => policies.clear(client, 'policies', vhost, name),
   }
 
   protected override banner() {

@@ -63,7 +63,7 @@ export default class Dump extends ApiCommand<typeof Dump> {
     const {definitions, unreadable, variables, unfiltered} = await dump(this.client, vhostName)
     warnOfUnwritable(this.client, definitions)
     const comment = isJson || !definitions.users ? '' : passwordComment
-    const text = comment + (await serializeDefinitions(definitions, isJson))
+    const text = comment + serializeDefinitions(definitions, isJson)
     if (file === '-') this.io.print(text)
     else await writeDefinitionsText(this.context, file, text)
     if (unreadable.length > 0)

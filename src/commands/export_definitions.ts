@@ -76,7 +76,7 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
       definitions.exportAll(client, explicitVhost),
       explicitVhost === undefined ? undefined : fetchJournalParameters(client),
     ])
-    const text = await definitions.serializeExport(client, withoutOwnItems(exported))
+    const text = definitions.serializeExport(client, withoutOwnItems(exported))
     if (path === '-' && this.printer.isPlain) await this.printer.printValue(jsonToTerm(parse(text)))
     else if (path === '-') this.io.print((await this.printer.format(text)).trimEnd())
     else await writeDefinitionsText(this.context, path, text)

@@ -1,10 +1,10 @@
 import {extensionColumnArgs, ListCommand} from '../cli/base/list.ts'
 import {type MaybeAtomless, markAtomless} from '../cli/views/atoms.ts'
-import {type Stringified, stringifiedColumn, stringifyField} from '../cli/views/stringified.ts'
+import {stringifiedColumn} from '../cli/views/stringified.ts'
 import * as parameters from '../client/api/parameters.ts'
 import {column, fromAtoms} from '../output/columns.ts'
 
-type Parameter = MaybeAtomless<Stringified<parameters.GlobalParameter>>
+type Parameter = MaybeAtomless<parameters.GlobalParameter>
 
 export default class ListGlobalParameters extends ListCommand<typeof ListGlobalParameters, Parameter> {
   static override summary = 'List global runtime parameters'
@@ -24,10 +24,6 @@ export default class ListGlobalParameters extends ListCommand<typeof ListGlobalP
   protected readonly listing = {subject: 'global runtime parameters'}
 
   protected override async items() {
-    return markAtomless(
-      this.client,
-      this.printer,
-      await stringifyField(await parameters.listGlobal(this.client), 'value'),
-    )
+    return markAtomless(this.client, this.printer, await parameters.listGlobal(this.client))
   }
 }

@@ -1,9 +1,10 @@
 import {extensionColumnArgs, ListCommand} from '../cli/base/list.ts'
-import {type ListedPolicy, policyColumns, stringifyDefinitions} from '../cli/flags/policies.ts'
+import {policyColumns} from '../cli/flags/policies.ts'
 import {timeout, vhost} from '../cli/parser/flags.ts'
 import * as policies from '../client/api/policies/index.ts'
+import type {NamedPolicy} from '../model/policy.ts'
 
-export default class ListOperatorPolicies extends ListCommand<typeof ListOperatorPolicies, ListedPolicy> {
+export default class ListOperatorPolicies extends ListCommand<typeof ListOperatorPolicies, NamedPolicy> {
   static override summary = 'List the operator policies of a virtual host'
   static override aliases = ['diagnostics:list_operator_policies']
   static override usage = 'list_operator_policies [--vhost <vhost>] [--no-table-headers]'
@@ -19,7 +20,7 @@ export default class ListOperatorPolicies extends ListCommand<typeof ListOperato
     return {subject: 'operator policy overrides', vhost: `"${this.flags.vhost}"`}
   }
 
-  protected override async items(_fields: string[], vhost: string | undefined) {
-    return stringifyDefinitions(await policies.listInVhost(this.client, 'operator-policies', vhost))
+  protected override items(_fields: string[], vhost: string | undefined) {
+    return policies.listInVhost(this.client, 'operator-policies', vhost)
   }
 }

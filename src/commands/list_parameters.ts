@@ -1,12 +1,10 @@
 import {extensionColumnArgs, ListCommand} from '../cli/base/list.ts'
 import {timeout, vhost} from '../cli/parser/flags.ts'
-import {type Stringified, stringifiedColumn, stringifyField} from '../cli/views/stringified.ts'
+import {stringifiedColumn} from '../cli/views/stringified.ts'
 import * as parameters from '../client/api/parameters.ts'
 import {fields} from '../output/columns.ts'
 
-type Parameter = Stringified<parameters.Parameter>
-
-export default class ListParameters extends ListCommand<typeof ListParameters, Parameter> {
+export default class ListParameters extends ListCommand<typeof ListParameters, parameters.Parameter> {
   static override summary = 'List the runtime parameters of a virtual host'
   static override aliases = ['diagnostics:list_parameters']
   static override usage = 'list_parameters [--vhost <vhost>] [--no-table-headers]'
@@ -16,15 +14,14 @@ export default class ListParameters extends ListCommand<typeof ListParameters, P
   static override access = 'the policymaker tag and access to the virtual host'
   static override args = extensionColumnArgs
   static override flags = {...vhost, ...timeout}
-  static override columns = {...fields<Parameter>()('component', 'name'), value: stringifiedColumn('value')}
+  static override columns = {...fields<parameters.Parameter>()('component', 'name'), value: stringifiedColumn('value')}
   static override key = ['component', 'name']
 
   protected get listing() {
     return {subject: 'runtime parameters', vhost: `"${this.flags.vhost}"`}
   }
 
-  protected override async items(_fields: string[], vhost: string | undefined) {
-    const items = vhost === undefined ? parameters.list(this.client) : parameters.listInVhost(this.client, vhost)
-    return stringifyField(await items, 'value')
+  protected override items(_fields: string[], vhost: string | undefined) {
+    return vhost === undefined ? parameters.list(this.client) : parameters.listInVhost(this.client, vhost)
   }
 }

@@ -1,9 +1,10 @@
 import {extensionColumnArgs, ListCommand} from '../cli/base/list.ts'
-import {type ListedPolicy, policyColumns, stringifyDefinitions} from '../cli/flags/policies.ts'
+import {policyColumns} from '../cli/flags/policies.ts'
 import {timeout, vhost} from '../cli/parser/flags.ts'
 import * as policies from '../client/api/policies/index.ts'
+import type {NamedPolicy} from '../model/policy.ts'
 
-export default class ListPolicies extends ListCommand<typeof ListPolicies, ListedPolicy> {
+export default class ListPolicies extends ListCommand<typeof ListPolicies, NamedPolicy> {
   static override summary = 'List the policies of a virtual host'
   static override aliases = ['diagnostics:list_policies']
   static override usage = 'list_policies [--vhost <vhost>] [--no-table-headers]'
@@ -19,7 +20,7 @@ export default class ListPolicies extends ListCommand<typeof ListPolicies, Liste
     return {subject: 'policies', vhost: `"${this.flags.vhost}"`}
   }
 
-  protected override async items(_fields: string[], vhost: string | undefined) {
-    return stringifyDefinitions(await policies.listInVhost(this.client, 'policies', vhost))
+  protected override items(_fields: string[], vhost: string | undefined) {
+    return policies.listInVhost(this.client, 'policies', vhost)
   }
 }

@@ -1,14 +1,12 @@
 import * as Flags from '@oclif/core/flags'
 import {ListCommand} from '../cli/base/list.ts'
-import {type Stringified, stringifiedColumn, stringifyField} from '../cli/views/stringified.ts'
+import {stringifiedColumn} from '../cli/views/stringified.ts'
 import * as limits from '../client/api/limits.ts'
 import {propertyList} from '../lib/erlang/term.ts'
 import {stringify} from '../lib/json.ts'
 import {fields} from '../output/columns.ts'
 
-type Item = Stringified<limits.UserLimits>
-
-export default class ListUserLimits extends ListCommand<typeof ListUserLimits, Item> {
+export default class ListUserLimits extends ListCommand<typeof ListUserLimits, limits.UserLimits> {
   static override summary = 'Print the limits of one user, or list those of all users'
   static override aliases = ['diagnostics:list_user_limits']
   static override examples = [
@@ -27,7 +25,7 @@ export default class ListUserLimits extends ListCommand<typeof ListUserLimits, I
     }),
     global: Flags.boolean({summary: 'List the limits of all users'}),
   }
-  static override columns = {...fields<Item>()('user'), limits: stringifiedColumn('limits')}
+  static override columns = {...fields<limits.UserLimits>()('user'), limits: stringifiedColumn('limits')}
   static override key = 'user'
 
   protected get listing() {
@@ -40,10 +38,10 @@ export default class ListUserLimits extends ListCommand<typeof ListUserLimits, I
     if (this.flags.global) return super.work()
     const userLimits = await limits.getForUser(this.client, this.flags.user)
     if (this.printer.isPlain) return this.printer.printValue(await this.node.wrapResult(propertyList(userLimits)))
-    await this.printer.printValue(await stringify(userLimits))
+    await this.printer.printValue(stringify(userLimits))
   }
 
-  protected override async items() {
-    return stringifyField(await limits.listForUsers(this.client), 'limits')
+  protected override items() {
+    return limits.listForUsers(this.client)
   }
 }

@@ -1,15 +1,13 @@
 import * as Flags from '@oclif/core/flags'
 import {ListCommand} from '../cli/base/list.ts'
 import {vhost} from '../cli/parser/flags.ts'
-import {type Stringified, stringifiedColumn, stringifyField} from '../cli/views/stringified.ts'
+import {stringifiedColumn} from '../cli/views/stringified.ts'
 import * as limits from '../client/api/limits.ts'
 import {propertyList} from '../lib/erlang/term.ts'
 import {stringify} from '../lib/json.ts'
 import {fields} from '../output/columns.ts'
 
-type Item = Stringified<limits.VhostLimits>
-
-export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits, Item> {
+export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits, limits.VhostLimits> {
   static override summary = 'Print the limits of one virtual host, or list those of all virtual hosts'
   static override aliases = ['diagnostics:list_vhost_limits']
   static override usage = 'list_vhost_limits [--vhost <vhost>] [--global] [--no-table-headers]'
@@ -21,7 +19,7 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits,
   static override guides = ['vhosts']
   static override access = 'the management tag and access to the virtual host'
   static override flags = {...vhost, global: Flags.boolean({summary: 'List the limits of all virtual hosts'})}
-  static override columns = {...fields<Item>()('vhost'), limits: stringifiedColumn('limits')}
+  static override columns = {...fields<limits.VhostLimits>()('vhost'), limits: stringifiedColumn('limits')}
   static override key = 'vhost'
 
   protected get listing() {
@@ -35,11 +33,11 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits,
     const vhostLimits = await limits.getForVhost(this.client, this.flags.vhost)
     if (this.printer.isPlain)
       return this.printer.printValue(await this.node.wrapResult(propertyList(vhostLimits ?? {})))
-    await this.printer.printValue(vhostLimits ? await this.node.wrapResult(await stringify(vhostLimits)) : [])
+    await this.printer.printValue(vhostLimits ? await this.node.wrapResult(stringify(vhostLimits)) : [])
   }
 
   protected override async items(_fields: string[], vhost: string | undefined) {
-    const all = await stringifyField(await limits.listForVhosts(this.client), 'limits')
+    const all = await limits.listForVhosts(this.client)
     return this.query.isAllVhosts && vhost !== undefined ? all.filter((item) => item.vhost === vhost) : all
   }
 }

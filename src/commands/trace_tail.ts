@@ -217,7 +217,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
       const isOverdue = clock.now() > deadline
       const messages = await tap.fetchMessages(Math.min(remaining, backlog, 100))
       const events = messages.map(read).filter((event) => isWorthPrinting(event, tap))
-      for (const event of events) await this.#printEvent(event)
+      for (const event of events) this.#printEvent(event)
       remaining -= events.length
       if (isOverdue) backlog = Math.min(backlog - messages.length, messages.at(-1)?.message_count ?? 0)
       if (backlog <= 0) return this.#assertCountReached(remaining, timeout)
@@ -232,10 +232,10 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
       throw new ToolError(`the token is about to expire: ${tokenAdvice}.`, 'noPermission')
   }
 
-  async #printEvent(event: TraceEvent): Promise<void> {
+  #printEvent(event: TraceEvent): void {
     const {formatter = 'string'} = this.flags
     if (formatter.toLowerCase() === 'string') this.io.printLines([formatTraceEvent(event)])
-    else this.io.logVerbatim(`${await stringify(event)}`)
+    else this.io.logVerbatim(stringify(event))
   }
 
   #assertCountReached(remaining: number, timeout: number): void {

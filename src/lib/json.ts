@@ -67,15 +67,15 @@ export const isTooDeep = (value: unknown, maxDepth = 1000): boolean =>
   (maxDepth === 0 || Object.values(value).some((child) => isTooDeep(child, maxDepth - 1)))
 
 /** Serialises a value so that `parse` restores it exactly, including a Float or a bigint. */
-export async function stringify(value: unknown): Promise<string> {
-  // Checking first is faster than using a replacer function.
-  if (!someScalar(value, (item) => typeof item === 'bigint' || item instanceof Float)) return JSON.stringify(value)
-  const lossless = await import('lossless-json')
-  const floatStringifier = {
-    test: (item: unknown) => item instanceof Float,
-    stringify: (item: unknown) => stringifyFloat(item as Float),
-  }
-  return lossless.stringify(value, undefined, undefined, [floatStringifier]) ?? 'null'
+export function stringify(value: unknown): string {
+  // Checking first is faster than always using a replacer function.
+  const hasRawNumbers = someScalar(value, (item) => typeof item === 'bigint' || item instanceof Float)
+  return JSON.stringify(value, hasRawNumbers ? replaceRawNumber : undefined)
+}
+
+function replaceRawNumber(_name: string, value: unknown): unknown {
+  if (value instanceof Float) return JSON.rawJSON(stringifyFloat(value))
+  return typeof value === 'bigint' ? JSON.rawJSON(String(value)) : value
 }
 
 /** Whether anything other than an array or an object, at any depth of `value`, matches. */

@@ -50,7 +50,7 @@ async function parseValue(flagName: string, text: string): Promise<Json> {
     return text
   })
   const isNumber = typeof value === 'number' || typeof value === 'bigint' || value instanceof Float
-  return isNumber && (overflows(value) || (await stringify(value)) !== text) ? text : value
+  return isNumber && (overflows(value) || stringify(value) !== text) ? text : value
 }
 
 /** The broker keeps only the lowest 64 bits of an integer, with a sign. */

@@ -10,7 +10,7 @@ import {type Columns, displayAs, fields, withKeys} from '../../output/columns.ts
 import type {Io} from '../../output/io.ts'
 import {integer} from '../parser/flags.ts'
 import type {JsonSource} from '../parser/json_source.ts'
-import {type Stringified, stringifiedColumn, stringifyField} from '../views/stringified.ts'
+import {stringifiedColumn} from '../views/stringified.ts'
 import {jsonArg, parseObjectArgument} from './json_argument.ts'
 
 export const policyArgs = {
@@ -65,13 +65,10 @@ function findMistakes({pattern, definition}: Policy): string[] {
   return [...(pattern.startsWith('*') ? [hint] : []), ...findTypos({name: 'policy'}, {definition})]
 }
 
-/** A policy as lists print it, with its definition as a JSON string. */
-export type ListedPolicy = Stringified<NamedPolicy>
-
-export const policyColumns = displayAs<string, ListedPolicy>('exact', {
-  ...fields<ListedPolicy>()('vhost', 'name', 'pattern', 'apply-to'),
+export const policyColumns = displayAs<string, NamedPolicy>('exact', {
+  ...fields<NamedPolicy>()('vhost', 'name', 'pattern', 'apply-to'),
   definition: stringifiedColumn('definition'),
-  ...fields<ListedPolicy>()('priority'),
+  ...fields<NamedPolicy>()('priority'),
 })
 
 /** The columns of `list_policies_that_match` and the mirroring diagnostics, where `definition` is an Erlang term. */
@@ -80,5 +77,3 @@ export const mirroringPolicyColumns = {
   ...withKeys(fields<NamedPolicy>((definition) => propertyList(definition as JsonObject))('definition')),
   ...fields<NamedPolicy>()('priority'),
 } satisfies Columns<NamedPolicy>
-
-export const stringifyDefinitions = (policies: NamedPolicy[]) => stringifyField(policies, 'definition')

@@ -306,7 +306,7 @@ export class PlanRunner {
     assertNewUndoFile(file)
     const definitions = await buildUndoDefinitions(this.#command.client, changes)
     warnOfUnwritable(this.#command.client, definitions)
-    const text = await serializeDefinitions(definitions, /\.json$/i.test(file))
+    const text = serializeDefinitions(definitions, /\.json$/i.test(file))
     await writeDefinitionsText(this.#command.context, file, text)
   }
 

@@ -66,7 +66,7 @@ async function printObjects(
   const [items, hidden] = await session.send(withQuery(listPath, query), (client) =>
     Promise.all([fetchItems(client), needsEntry && listPath === resource ? listHiddenVhosts(client) : []]),
   )
-  session.context.io.print(await formatAdminList(items.map(withNullsAsText), format, {...settings, columns, json}))
+  session.context.io.print(formatAdminList(items.map(withNullsAsText), format, {...settings, columns, json}))
   const omitted = hidden.filter((name) => !settings.vhost || name === settings.vhost)
   await assertComplete(session.client, omitted).catch(({message}: Error) => {
     throw new IncompleteResultError(message)

@@ -24,7 +24,7 @@ export async function exportDefinitions(session: AdminSession, args: readonly st
     Promise.all([client.get<JsonObject>(apiPath), vhost ? fetchJournalParameters(client) : undefined]),
   )
   const cleaned = mapItems(withoutOwnItems(definitions), {vhosts: withoutUndefinedDefaultType})
-  const text = await serializeExport(session.client, cleaned)
+  const text = serializeExport(session.client, cleaned)
   await replaceFile(session.context.shutdown, file, text).catch(throwFileError(file, 'written'))
   session.log(`Exported definitions for ${session.host} to "${file}"`)
   assertNoReplacement({global_parameters: journals ?? [], ...definitions}, 'export', vhost || undefined)

@@ -120,8 +120,8 @@ export function validateFormat(format: string): string {
   throw new AdminUsageError(`Format ${format} not recognised`)
 }
 
-export async function formatAdminList(items: JsonObject[], format: string, options: AdminListOptions): Promise<string> {
-  if (format === 'raw_json') return `${await stringify(items)}\n`
+export function formatAdminList(items: JsonObject[], format: string, options: AdminListOptions): string {
+  if (format === 'raw_json') return `${stringify(items)}\n`
   if (format === 'pretty_json') return `${dumpsPretty(items)}\n`
   if (items.length === 0) return options.isVerbose ? 'No items\n' : ''
   const lines = tableFormatters[format]?.(tabulate(items, options), options.isVerbose) ?? []

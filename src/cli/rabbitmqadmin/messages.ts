@@ -90,7 +90,7 @@ export async function getMessages(session: AdminSession, args: readonly string[]
   const printMessages = async (request: FetchMessages) => {
     const messages = file ? await writePayload(String(file), request) : await request()
     const columns = file ? ['routing_key', 'exchange', 'message_count', 'payload_bytes', 'redelivered'] : []
-    context.io.print(await formatAdminList(messages, format, {...settings, columns}))
+    context.io.print(formatAdminList(messages, format, {...settings, columns}))
   }
   if (isRequeued) await printMessages(fetchMessages)
   else await withRecoveryFile(context, {queue, removed}, fetchMessages, printMessages)

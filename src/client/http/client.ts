@@ -297,16 +297,16 @@ export class HttpClient {
     this.#sendChange('DELETE', path, body, options)
 
   /** Sends a mutating POST request, which is not retried if the response is lost. An empty body gives no `value`. */
-  async postAndRead(path: string, body: unknown): Promise<ParsedBody> {
-    return this.#writer.sendChangeAndRead({method: 'POST', path: `/api${path}`, body: await stringify(body)})
+  postAndRead(path: string, body: unknown): Promise<ParsedBody> {
+    return this.#writer.sendChangeAndRead({method: 'POST', path: `/api${path}`, body: stringify(body)})
   }
 
   /**
    * Sends a POST request without side effects, and parses the response body. It is not counted as a change, and a lost
    * response throws the underlying error instead of UnknownOutcome.
    */
-  async postReadOnly(path: string, body: unknown): Promise<ParsedBody> {
-    return this.#writer.sendReadOnly({method: 'POST', path: `/api${path}`, body: await stringify(body)})
+  postReadOnly(path: string, body: unknown): Promise<ParsedBody> {
+    return this.#writer.sendReadOnly({method: 'POST', path: `/api${path}`, body: stringify(body)})
   }
 
   /**
@@ -419,13 +419,13 @@ export class HttpClient {
     await this.#failover.close()
   }
 
-  async #sendChange(
+  #sendChange(
     method: HttpRequest['method'],
     path: string,
     body: unknown,
     {headers, outcomeIfLost}: ChangeOptions = {},
   ): Promise<number> {
-    const json = body === undefined ? undefined : await stringify(body)
+    const json = body === undefined ? undefined : stringify(body)
     const request = {method, path: `/api${path}`, ...(headers && {headers}), body: json}
     return this.#sendChecked(request, {method, path, body}, outcomeIfLost)
   }

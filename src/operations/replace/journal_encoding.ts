@@ -14,8 +14,8 @@ const maxInitialLength = 112 * 1024
 const maxOutputLength = 64 * 1024 * 1024
 
 /** Converts a journal to the value of its parameter. A large one becomes `{vhost, compressed}`: Brotli in Base64. */
-export async function encodeJournal(journal: JsonObject & {vhost: string}): Promise<JsonObject> {
-  const json = Buffer.from(await stringify(journal))
+export function encodeJournal(journal: JsonObject & {vhost: string}): JsonObject {
+  const json = Buffer.from(stringify(journal))
   if (json.length <= maxPlainLength) return journal
   const compressed = brotliCompressSync(json, {params: {[constants.BROTLI_PARAM_QUALITY]: 5}})
   return {vhost: journal.vhost, compressed: compressed.toString('base64')}
@@ -35,5 +35,5 @@ export function decodeJournal(value: JsonObject): JsonObject {
 }
 
 /** Whether a new journal will stay within the default limit of a global parameter. */
-export const fitsParameter = async (journal: JsonObject & {vhost: string}): Promise<boolean> =>
-  String((await encodeJournal(journal)).compressed ?? '').length <= maxInitialLength
+export const fitsParameter = (journal: JsonObject & {vhost: string}): boolean =>
+  String(encodeJournal(journal).compressed ?? '').length <= maxInitialLength

@@ -146,10 +146,10 @@ export class ReplacementRun {
     await this.#lastWrite
   }
 
-  #write = async (journal: Journal) =>
+  #write = (journal: Journal) =>
     parameters.setGlobal(this.client, {
       name: this.name,
-      value: await encodeJournal({...omitUndefined(journal), vhost: journal.vhost, owner: this.#lease.owner}),
+      value: encodeJournal({...omitUndefined(journal), vhost: journal.vhost, owner: this.#lease.owner}),
     })
 
   /**

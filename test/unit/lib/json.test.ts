@@ -82,8 +82,15 @@ describe('json', () => {
   })
 
   for (const text of ['{"a":[1.0,9007199254740993,-0.0,"x",null]}', '1.0', '{"a":1,"b":1.5}', '1e+21']) {
-    it(`writes ${text} as it was read`, async () => expect(await stringify(parse(text))).toBe(text))
+    it(`writes ${text} as it was read`, () => expect(stringify(parse(text))).toBe(text))
   }
+
+  it('writes everything beside a float or a big integer as JSON.stringify does', () => {
+    const others = {b: '\u00e4\u20ac\ud800\n', 2: [undefined, Number.NaN, -0], a: undefined, rawJSON: new Date(0)}
+    expect(stringify([others, new Float(1e21), 2n ** 64n, new Float(2), others])).toBe(
+      `[${JSON.stringify(others)},1e+21,18446744073709551616,2.0,${JSON.stringify(others)}]`,
+    )
+  })
 })
 
 describe('the text of a program', () => {

@@ -169,8 +169,7 @@ async function printAll(context: Context, runs: readonly ClusterRun[], format?: 
   const first = runs.find(({exitCode, items}) => exitCode === exitCodes.success || items.length > 0)
   const items = runs.flatMap((run) => run.items)
   if (first?.command instanceof ListCommand) await first.command.printMerged(context, items)
-  else if (format === 'json')
-    io.writeRedacted(io.stdout, `${await stringify(await Promise.all(runs.filter(hasEnded).map(toObject)))}\n`)
+  else if (format === 'json') io.writeRedacted(io.stdout, `${stringify(runs.filter(hasEnded).map(toObject))}\n`)
   else if (!(runs[0]?.command instanceof ListCommand))
     for (const {profile, capture} of runs) {
       const {bytes} = capture
@@ -184,12 +183,12 @@ function printErrors(io: Io, runs: readonly ClusterRun[]): void {
       if (line !== '') io.errorVerbatim(`${profile}: ${line}`)
 }
 
-async function toObject({profile, exitCode = 0, capture}: ClusterRun) {
-  return {profile, exit: exitCode, result: await toResult(capture.bytes)}
+function toObject({profile, exitCode = 0, capture}: ClusterRun) {
+  return {profile, exit: exitCode, result: toResult(capture.bytes)}
 }
 
 /** The output of a command as JSON. Bytes that are not UTF-8 become a list of numbers, as in the JSON formatter. */
-async function toResult(output: Buffer): Promise<Json> {
+function toResult(output: Buffer): Json {
   if (!isUtf8(output)) return [...output]
   const text = output.toString().trim()
   const value = text === '' ? null : tryParse(text)

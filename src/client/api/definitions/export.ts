@@ -116,7 +116,7 @@ export function warnOfUnwritable(client: HttpClient, definitions: Record<string,
  * Serialises exported definitions as JSON. As in RabbitMQ's own exports, a null argument is written as a string, because
  * null would make a later import of the whole file fail.
  */
-export function serializeExport(client: HttpClient, definitions: JsonObject): Promise<string> {
+export function serializeExport(client: HttpClient, definitions: JsonObject): string {
   warnOfUnwritable(client, definitions)
   return stringify(withNullsAsText(definitions))
 }

@@ -151,7 +151,7 @@ const alwaysAcceptedBytes = 1000
  */
 async function importNewVhosts(client: HttpClient, items: JsonObject[], mainImport: JsonObject) {
   const names = items.map(({name}) => String(name))
-  const missingBytes = (await measureJson(mainImport)) - (await measureJson({vhosts: items, padding: ''}))
+  const missingBytes = measureJson(mainImport) - measureJson({vhosts: items, padding: ''})
   const body = {vhosts: items, ...(missingBytes > alwaysAcceptedBytes && {padding: ' '.repeat(missingBytes)})}
   try {
     // An import into 3.8.19 would lose the descriptions.
@@ -167,7 +167,7 @@ async function importNewVhosts(client: HttpClient, items: JsonObject[], mainImpo
   }
 }
 
-const measureJson = async (value: JsonObject) => Buffer.byteLength(await stringify(value))
+const measureJson = (value: JsonObject) => Buffer.byteLength(stringify(value))
 
 /** Throws a PermissionCleanupError only after all the virtual hosts have been created. */
 async function createSeparately(client: HttpClient, items: JsonObject[]): Promise<void> {

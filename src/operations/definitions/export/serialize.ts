@@ -20,11 +20,11 @@ export type Template = JsonObjectWith<InterpolatedString>
 const maxInlineItemLength = 140
 
 /** Serialises definitions as JSON, or as YAML with one line per short item. */
-export async function serializeDefinitions(definitions: Template, isJson: boolean): Promise<string> {
+export function serializeDefinitions(definitions: Template, isJson: boolean): string {
   // A file with `rabbitmq_version` is an export, which is loaded without interpolation.
   const escapeText = 'rabbitmq_version' in definitions ? (text: string) => text : escapeReferences
   const plainJson = toPlainJson(definitions, escapeText)
-  if (isJson) return `${await stringify(plainJson)}\n`
+  if (isJson) return `${stringify(plainJson)}\n`
   const parts = Object.entries(plainJson as JsonObject).flatMap(([name, value]) => {
     if (!Array.isArray(value) || value.length === 0) return toYaml({[name]: value})
     return Array.from({length: Math.ceil(value.length / chunkSize)}, (_, index) => {

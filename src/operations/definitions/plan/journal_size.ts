@@ -13,7 +13,7 @@ export async function withJournalBlockers(client: HttpClient, changes: readonly 
   for (const [vhost, group] of groupBy(replacements, vhostNameOf)) {
     const users = new Set(group.flatMap(({effects}) => effects.blockedUsers ?? []))
     const blockedUsers = [...users].map((user) => ({user, limit: null}))
-    if (await fitsParameter({vhost, items: group.map(toReplacementItem), blockedUsers})) continue
+    if (fitsParameter({vhost, items: group.map(toReplacementItem), blockedUsers})) continue
     if (!(await versions.list(client)).some((version) => supports(version, 'globalParameterLimit'))) break
     blockers.set(group[0], `the journal of ${group.length} replacements would exceed 128 KiB: replace fewer at a time`)
   }

@@ -59,8 +59,7 @@ export class BackupFile {
    */
   async append(messages: readonly ShownMessage[]): Promise<void> {
     if (this.count === 0) await syncDirectory(dirname(this.path))
-    const lines = await Promise.all(messages.map(stringify))
-    const bytes = Buffer.concat(lines.map((line) => Buffer.from(`${line}\n`)))
+    const bytes = Buffer.concat(messages.map((message) => Buffer.from(`${stringify(message)}\n`)))
     try {
       writeFileSync(this.#descriptor, bytes)
       fsyncSync(this.#descriptor)

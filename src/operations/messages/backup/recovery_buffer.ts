@@ -42,7 +42,7 @@ export class RecoveryBuffer {
   async writeToFile(): Promise<{count: number; file?: string; lines: string} | undefined> {
     const count = this.#messages.length
     if (count === 0) return undefined
-    const lines = (await Promise.all(this.#messages.map(stringify))).join('\n')
+    const lines = this.#messages.map(stringify).join('\n')
     for (const directory of [tmpdir(), homedir()])
       try {
         const file = join(await mkdtemp(join(directory, 'rmqctl-')), 'messages.jsonl')

@@ -159,13 +159,13 @@ describe('YAML', () => {
     expect(await validate(text)).toMatchObject(refusal(problem))
   })
 
-  it('reads a no-break space inside a name, and any in a dump', async () => {
+  it('reads a no-break space inside a name, and any in a dump', () => {
     expect(parse('name: a\u00a0b')).toEqual([{name: 'a\u00a0b'}])
     expect(parse('name: a:\u00a0b\nqueues: [{name: \u00a0c}]')).toEqual([
       {name: 'a:\u00a0b', queues: [{name: '\u00a0c'}]},
     ])
     const document = {queues: [{name: '\u00a0a'}, {name: 'b:\u00a0c'}]}
-    expect(parse(await serializeDefinitions(document, false))).toEqual([document])
+    expect(parse(serializeDefinitions(document, false))).toEqual([document])
   })
 
   it('strips the final newline of a block only from a credential', () => {
