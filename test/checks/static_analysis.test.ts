@@ -9,6 +9,7 @@ import {root} from '../helpers/paths.ts'
 const argsByCommand = {
   biome: ['check', '--error-on-warnings', '.'],
   knip: ['--cache'],
+  oxlint: [],
   tsc: ['--noEmit', '--incremental', '--tsBuildInfoFile', 'node_modules/.cache/tsc/tsconfig.tsbuildinfo'],
 }
 
