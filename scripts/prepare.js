@@ -1,5 +1,6 @@
 /**
- * Installs the dependencies of a clone and builds it. npm runs this before it installs or packs the clone.
+ * Installs the dependencies of a clone, and builds it unless `--no-build` is given. npm runs this before it installs or packs the
+ * clone, and most npm scripts start with it.
  *
  * npm also runs it for `npm install` in an unpacked tarball, as in `oclif pack`. The tarball is already built, and contains
  * neither the sources nor any other script.
@@ -30,6 +31,6 @@ function removeTemporaryLink(root) {
 if (existsSync(new URL('../src', import.meta.url))) {
   const {build, install, root} = await import('./setup.js')
   install()
-  build()
+  if (!process.argv.includes('--no-build')) build()
   removeTemporaryLink(root)
 }
