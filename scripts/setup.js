@@ -1,4 +1,5 @@
-// This file and the scripts that call `install` run before `npm ci`, so they are JavaScript and load no package until then.
+// This file and the scripts that call `install` run before `npm ci`, so they load no package until then. They are JavaScript
+// without recent features, so that an old Node.js gets as far as the version check.
 import {spawnSync} from 'node:child_process'
 import {lstatSync, readdirSync, readFileSync, statSync} from 'node:fs'
 import {join} from 'node:path'

@@ -12,8 +12,7 @@ import {startStubBroker} from '../../helpers/stub_broker.ts'
 it('bin/dev.js runs a command in a clone that was never built', {timeout: 180_000}, async () => {
   const clone = mkdtempSync(join(tmpdir(), 'rmqctl-dev-'))
   onTestFinished(() => rmSync(clone, {recursive: true}))
-  for (const name of ['bin', 'scripts', 'src', 'package.json', 'tsconfig.json'])
-    cpSync(join(root, name), join(clone, name), {recursive: true})
+  for (const name of ['bin', 'src', 'package.json']) cpSync(join(root, name), join(clone, name), {recursive: true})
   symlinkSync(join(root, 'node_modules'), join(clone, 'node_modules'), 'junction')
   const {env} = await startStubBroker({'GET /vhosts': [{name: 'orders'}]})
   const args = [join(clone, 'bin/dev.js'), 'list_vhosts', '--silent']
