@@ -3,7 +3,6 @@ import * as Flags from '@oclif/core/flags'
 import {MultiStepCommand} from '../cli/base/multi_step.ts'
 import {accessFlags, definitionFileArgs, scopeFlags, toAccessOptions, toScopeOptions} from '../cli/flags/definitions.ts'
 import {vhost} from '../cli/parser/flags.ts'
-import {abortAndReport} from '../cli/plans/abort.ts'
 import {PlanRunner, planExits, planFlags, recoveryFlags} from '../cli/plans/plan_runner.ts'
 import {UsageError} from '../lib/errors.ts'
 import type {DesiredState} from '../operations/definitions/load/desired_state.ts'
@@ -55,6 +54,7 @@ export default class Apply extends MultiStepCommand<typeof Apply> {
   readonly #planRunner = new PlanRunner(this, {
     compare: (options) => this.#compare(options),
     getFlags: () => ({...this.flags, 'trust-journal': this.flags['trust-journal'] ?? []}),
+    selectRuns: () => this.#selectRuns(),
   })
 
   protected override validate() {
@@ -75,7 +75,7 @@ export default class Apply extends MultiStepCommand<typeof Apply> {
   }
 
   /** Rolls back the unfinished replacements in the files or, without files, all in --vhost or in the cluster. */
-  async #abort() {
+  async #selectRuns() {
     const {file: files} = this.args
     const options = {...this.#loadOptions, filter: new ItemFilter(['queues,exchanges'])}
     const items = files && [...(await loadDesiredState(files, options)).present.values()]
@@ -83,7 +83,7 @@ export default class Apply extends MultiStepCommand<typeof Apply> {
     const selection: RunSelection = items
       ? toSelection(items)
       : {includesVhost, includes: (item) => includesVhost(item.vhost)}
-    await abortAndReport(this, {selection, vhost: this.explicitVhost, flags: this.flags})
+    return {selection, vhost: this.explicitVhost}
   }
 
   protected override get partitionGuard() {
@@ -91,16 +91,13 @@ export default class Apply extends MultiStepCommand<typeof Apply> {
   }
 
   protected override banner() {
-    if (!this.io.stdout.isInteractive) return undefined
-    if (this.flags.abort) return 'Aborting interrupted replacements ...'
-    return this.flags['dry-run'] ? 'Planning changes ...' : 'Applying definitions ...'
+    return this.#planRunner.formatBanner('Applying definitions')
   }
 
   protected override reportInterruption() {}
 
-  protected override async preview() {
-    if (this.flags.abort) return this.#abort()
-    await this.#planRunner.preview()
+  protected override preview() {
+    return this.#planRunner.preview()
   }
 
   protected override progress() {
@@ -108,6 +105,6 @@ export default class Apply extends MultiStepCommand<typeof Apply> {
   }
 
   protected override work() {
-    return this.flags.abort ? this.#abort() : this.#planRunner.apply()
+    return this.#planRunner.apply()
   }
 }

@@ -2,7 +2,6 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {MultiStepCommand} from '../cli/base/multi_step.ts'
 import {vhost} from '../cli/parser/flags.ts'
-import {abortAndReport} from '../cli/plans/abort.ts'
 import {PlanRunner, planExits, planFlags, recoveryFlags} from '../cli/plans/plan_runner.ts'
 import {compilePattern} from '../cli/views/conditions.ts'
 import * as vhosts from '../client/api/vhosts/index.ts'
@@ -63,6 +62,7 @@ export default class ConvertQueues extends MultiStepCommand<typeof ConvertQueues
         ignoresClients: this.flags['ignore-clients'],
       }),
     getFlags: () => ({...this.flags, replace: true, 'trust-journal': this.flags['trust-journal'] ?? []}),
+    selectRuns: () => ({selection: this.#select(this.args.queue, this.flags.match), vhost: this.flags.vhost}),
   })
 
   #conversion: QuorumConversion | undefined
@@ -124,16 +124,13 @@ export default class ConvertQueues extends MultiStepCommand<typeof ConvertQueues
   }
 
   protected override banner() {
-    if (!this.io.stdout.isInteractive) return undefined
-    if (this.flags.abort) return 'Aborting interrupted replacements ...'
-    return this.flags['dry-run'] ? 'Planning changes ...' : 'Converting queues ...'
+    return this.#planRunner.formatBanner('Converting queues')
   }
 
   protected override reportInterruption() {}
 
-  protected override async preview() {
-    if (this.flags.abort) return this.#abort()
-    await this.#planRunner.preview()
+  protected override preview() {
+    return this.#planRunner.preview()
   }
 
   protected override progress() {
@@ -141,7 +138,6 @@ export default class ConvertQueues extends MultiStepCommand<typeof ConvertQueues
   }
 
   protected override async work() {
-    if (this.flags.abort) return this.#abort()
     await this.#planRunner.apply()
     const {addedPolicies = [], obsoletePolicies = [], unsettledQueues = []} = this.#conversion ?? {}
     this.printer.printNotes(describePreservingPolicies(addedPolicies))
@@ -150,10 +146,5 @@ export default class ConvertQueues extends MultiStepCommand<typeof ConvertQueues
       this.io.warn(`Note: '${policy.name}' is now unused. Unless future objects need it, run: rmqctl ${command}`)
     }
     for (const queue of unsettledQueues) await assertNoLeftoverMessages(this.client, queue)
-  }
-
-  #abort(): Promise<void> {
-    const selection = this.#select(this.args.queue, this.flags.match)
-    return abortAndReport(this, {selection, vhost: this.flags.vhost, flags: this.flags})
   }
 }

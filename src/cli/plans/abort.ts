@@ -18,12 +18,14 @@ import {fromJson} from '../../output/columns.ts'
 import type {Io} from '../../output/io.ts'
 import type {ConnectedCommand} from '../connection/connected_command.ts'
 
-interface AbortOptions {
+/** What --abort rolls back. */
+export interface AbortScope {
   selection: RunSelection
   /** The virtual host to search for temporary queues, in case their journal was deleted. */
   vhost: string | undefined
-  flags: {'dry-run': boolean; 'trust-journal': string[] | undefined}
 }
+
+type AbortOptions = AbortScope & {flags: {'dry-run'?: boolean; 'trust-journal'?: readonly string[] | undefined}}
 
 /**
  * Rolls back the selected replacements, and prints where their messages are. If one is refused, the others are still

@@ -37,6 +37,7 @@ import type {ConnectedCommand} from '../connection/connected_command.ts'
 import {type DataLossFlags, dataLossFlags, hasName, resolveConsent} from '../flags/data_loss.ts'
 import {assertWritableFile, readDefinitionsText, writeDefinitionsText} from '../flags/definition_files.ts'
 import {trustJournalFlag} from '../flags/trust_journal.ts'
+import {type AbortScope, abortAndReport} from './abort.ts'
 import {PlanProgress} from './plan_progress.ts'
 
 export const planFlags = {
@@ -68,13 +69,14 @@ export const planExits = {
 }
 
 export type PlanFlags = DataLossFlags &
-  Partial<Record<RequiredFlag, boolean>> &
+  Partial<Record<RequiredFlag | 'abort' | 'dry-run', boolean>> &
   Partial<Record<'undo-file' | 'expect', string | undefined>>
 
 interface PlanSteps {
   compare(options: AnalysisOptions): Promise<Comparison>
-  /** Returns the command's flags. `trust-journal` is absent if the command lacks that option. */
   getFlags(): PlanFlags & {'trust-journal'?: readonly string[] | undefined}
+  /** Only a command with `recoveryFlags` has this step. With --abort, it runs instead of `compare`. */
+  selectRuns?(): AbortScope | Promise<AbortScope>
 }
 
 function formatOutageAdvice({plan: {changes, risks}}: Comparison): string | undefined {
@@ -124,8 +126,21 @@ export class PlanRunner {
     return this.#progress.describe(this.#comparison?.plan.changes ?? [], this.#outcomes)
   }
 
+  /** Returns the banner, which only a terminal gets. @param activity such as `Applying definitions` */
+  formatBanner(activity: string): string | undefined {
+    const {abort, 'dry-run': isDryRun} = this.#steps.getFlags()
+    if (!this.#command.io.stdout.isInteractive) return undefined
+    return abort ? 'Aborting interrupted replacements ...' : `${isDryRun ? 'Planning changes' : activity} ...`
+  }
+
+  async #abort(): Promise<void> {
+    const scope = await this.#steps.selectRuns?.()
+    if (scope) await abortAndReport(this.#command, {...scope, flags: this.#steps.getFlags()})
+  }
+
   /** Prints the plan for --dry-run. @throws ToolError if `apply` would refuse it */
   async preview(): Promise<void> {
+    if (this.#steps.getFlags().abort) return this.#abort()
     const reviewed = await this.#readReviewedPlan()
     const comparison = await this.plan()
     await this.#assertAllowed(comparison)
@@ -183,6 +198,7 @@ export class PlanRunner {
 
   /** @throws ToolError (2) if the plan lacks a flag or differs from --expect, (3) if only some changes were made */
   async apply(): Promise<void> {
+    if (this.#steps.getFlags().abort) return this.#abort()
     const {client, connection, io, context} = this.#command
     const reviewed = await this.#readReviewedPlan()
     const initial = await this.#planAfterOtherRuns()
