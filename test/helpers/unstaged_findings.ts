@@ -1,21 +1,6 @@
-import type {Snapshot} from '../../src/operations/snapshot/snapshot.ts'
+import {createEmptySnapshot, type Snapshot} from '../../src/operations/snapshot/snapshot.ts'
 
-export const emptySnapshot: Snapshot = {
-  version: '4.3.6',
-  alarms: [],
-  nodes: [],
-  queues: [],
-  consumers: [],
-  channels: [],
-  connections: [],
-  exchanges: [],
-  bindings: [],
-  policies: [],
-  operatorPolicies: [],
-  shovels: [],
-  links: [],
-  hidden: [],
-}
+export const emptySnapshot: Snapshot = createEmptySnapshot('4.3.6')
 
 const node = (name: string, version: string) => ({name, running: true, applications: [{name: 'rabbit', version}]})
 

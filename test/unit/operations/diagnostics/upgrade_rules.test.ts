@@ -14,24 +14,14 @@ import {runUpgradeRules, upgradeRules} from '../../../../src/operations/diagnost
 import type {UpgradeContext} from '../../../../src/operations/diagnostics/upgrade/rule.ts'
 import {findUpgradePath} from '../../../../src/operations/diagnostics/upgrade/versions.ts'
 import type {ChannelSnapshot} from '../../../../src/operations/snapshot/history.ts'
-import type {ConsumerSnapshot, ExchangeSnapshot, Snapshot} from '../../../../src/operations/snapshot/snapshot.ts'
+import {
+  type ConsumerSnapshot,
+  createEmptySnapshot,
+  type ExchangeSnapshot,
+  type Snapshot,
+} from '../../../../src/operations/snapshot/snapshot.ts'
 
-const nothing: Snapshot = {
-  version: '',
-  alarms: [],
-  nodes: [],
-  queues: [],
-  consumers: [],
-  channels: [],
-  connections: [],
-  exchanges: [],
-  bindings: [],
-  policies: [],
-  operatorPolicies: [],
-  shovels: [],
-  links: [],
-  hidden: [],
-}
+const nothing = createEmptySnapshot('')
 
 const queue = (name: string, extra: Partial<Queue> = {}): Queue => ({
   name,
