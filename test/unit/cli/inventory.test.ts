@@ -1,4 +1,4 @@
-import {readdirSync, readFileSync} from 'node:fs'
+import {globSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 
 import {Command} from '@oclif/core/command'
@@ -43,13 +43,13 @@ const findOffenders = (isValid: (entry: Entry) => boolean) =>
   entries.filter((entry) => !isValid(entry)).map(({id}) => id)
 
 const idsIn = (directory: string, suffix: string) =>
-  readdirSync(join(root, directory), {recursive: true, encoding: 'utf8'})
-    .filter((file) => file.endsWith(suffix))
+  globSync(`**/*${suffix}`, {cwd: join(root, directory)})
     .map((file) => file.slice(0, -suffix.length).replaceAll(/[\\/]/g, ':'))
     .sort()
 
 describe('the manifest', () => {
   it('has an entry for each file, and a test for each command that the API serves', () => {
+    expect(allIds).toContain('diagnostics:check_alarms')
     expect(Object.keys(commands)).toEqual(idsIn('src/commands', '.ts'))
     const served = Object.keys(commands).filter((id) => !commands[id]?.viaReason)
     expect(idsIn('test/commands', '.test.ts')).toEqual([...served, 'node_commands'].sort())
@@ -68,6 +68,7 @@ describe('the manifest', () => {
     const required = catalogue
       .filter((entry) => entry.class !== 'none' || !entry.local || entry.name === 'exec')
       .flatMap(({name, tools}) => tools.map((tool) => `${tool} ${name}`))
+    expect(required).toContain('rabbitmqctl list_queues')
     expect(required.filter((command) => !implemented.includes(command))).toEqual([])
   })
 

@@ -1,12 +1,11 @@
-import {readdirSync, readFileSync} from 'node:fs'
-import {dirname, join} from 'node:path'
+import {dirname} from 'node:path'
 import {expect, it} from 'vitest'
 
 import {checkExecutable, spawnProgram} from '../../../src/config/executables.ts'
 import {redactSecrets} from '../../../src/lib/redact.ts'
 import {shellSplit} from '../../../src/lib/shell_split.ts'
-import {root} from '../../helpers/paths.ts'
 import {simulateWindows} from '../../helpers/platform.ts'
+import {findSources} from '../../helpers/source_files.ts'
 import {writeTemporaryFile} from '../../helpers/stub_broker.ts'
 
 simulateWindows()
@@ -41,9 +40,7 @@ it('refuses a newline in an argument of a .cmd file', () => {
 })
 
 it('starts no program without spawnProgram', () => {
-  const files = readdirSync(join(root, 'src'), {recursive: true, encoding: 'utf8'}).filter((file) =>
-    file.endsWith('.ts'),
-  )
   const importPattern = /^(?!import type).*'node:child_process'/m
-  expect(files.filter((file) => importPattern.test(readFileSync(join(root, 'src', file), 'utf8')))).toEqual([])
+  expect("import {spawn} from 'node:child_process'").toMatch(importPattern)
+  expect(findSources(importPattern)).toEqual([])
 })

@@ -23,6 +23,7 @@ import {findOwnershipProblem} from '../../../src/lib/file_owners.ts'
 import {mockFiles} from '../../helpers/file_system.ts'
 import {mockNetwork} from '../../helpers/network.ts'
 import {runAs} from '../../helpers/run.ts'
+import {findSources} from '../../helpers/source_files.ts'
 
 mockNetwork()
 
@@ -256,11 +257,8 @@ describe.skipIf(process.platform === 'win32')('a program that a file names', () 
   })
 
   it('is started by only three modules, which check the file first', () => {
-    const starting = readdirSync('src', {recursive: true, encoding: 'utf8'})
-      .filter((name) => name.endsWith('.ts'))
-      .filter((name) => /child_process|cross-spawn|spawnProgram/.test(readFileSync(join('src', name), 'utf8')))
     // executables.ts defines spawnProgram, and pager.ts reads only the environment.
-    expect(starting.sort()).toEqual([
+    expect(findSources(/child_process|cross-spawn|spawnProgram/)).toEqual([
       'cli/help/pager.ts',
       'cli/via/run.ts',
       'config/executables.ts',

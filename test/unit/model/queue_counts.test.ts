@@ -1,9 +1,7 @@
-import {readdirSync, readFileSync} from 'node:fs'
-import {join} from 'node:path'
 import {describe, expect, it} from 'vitest'
 
 import {countOf, describeOutage, isElecting, sumOf} from '../../../src/model/queue_counts.ts'
-import {root} from '../../helpers/paths.ts'
+import {findSources} from '../../helpers/source_files.ts'
 
 const quorum = {type: 'quorum', state: 'running', members: ['a', 'b', 'c']}
 
@@ -38,9 +36,7 @@ describe('the count of a queue', () => {
 
   it('has no default anywhere in the source', () => {
     const defaulted = /(?<!#)\b(?:messages|message_bytes)(?:: \w+)? (?:= 0[,}]|(?:\?\?|\|\|) 0)/
-    const files = readdirSync(join(root, 'src'), {recursive: true, encoding: 'utf8'})
-      .map((file) => file.replaceAll('\\', '/'))
-      .filter((file) => file.endsWith('.ts'))
-    expect(files.filter((file) => defaulted.test(readFileSync(join(root, 'src', file), 'utf8')))).toEqual([])
+    for (const sample of ['queue.messages ?? 0', '{message_bytes: bytes = 0}']) expect(sample).toMatch(defaulted)
+    expect(findSources(defaulted)).toEqual([])
   })
 })

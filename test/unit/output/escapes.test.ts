@@ -1,4 +1,4 @@
-import {mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
@@ -7,6 +7,7 @@ import {useFakeClock} from '../../helpers/clock.ts'
 import {management, mockOverview, notFound} from '../../helpers/management.ts'
 import {mockNetwork} from '../../helpers/network.ts'
 import {withStreams} from '../../helpers/run.ts'
+import {findSources} from '../../helpers/source_files.ts'
 
 mockNetwork()
 
@@ -175,13 +176,7 @@ it('traces, warnings and stack traces are escaped too', async () => {
 })
 
 it('only the text output module and those that move the cursor write to the process streams', () => {
-  const writing = readdirSync('src', {recursive: true, encoding: 'utf8'})
-    .map((file) => file.replaceAll('\\', '/'))
-    .filter((name) => name.endsWith('.ts'))
-    .filter((name) =>
-      /\b(?:stdout|stderr|stream)(?:\(\))?\.write\b|\bconsole\./.test(readFileSync(join('src', name), 'utf8')),
-    )
-  expect(writing.sort()).toEqual([
+  expect(findSources(/\b(?:stdout|stderr|stream)(?:\(\))?\.write\b|\bconsole\./)).toEqual([
     'cli/completion/complete.ts',
     'main.ts',
     'output/context.ts',

@@ -1,11 +1,10 @@
-import {readdirSync, readFileSync, truncateSync} from 'node:fs'
-import {join} from 'node:path'
+import {truncateSync} from 'node:fs'
 
 import {describe, expect, it} from 'vitest'
 
 import {decodeText, NotText, readTextFile, readTextFileSync, readTextLines} from '../../../src/output/input.ts'
-import {root} from '../../helpers/paths.ts'
 import {runProcess, runShared} from '../../helpers/process.ts'
+import {findSources} from '../../helpers/source_files.ts'
 import {startStubBroker, writeTemporaryFile} from '../../helpers/stub_broker.ts'
 
 type Encode = (text: string) => Buffer
@@ -60,10 +59,7 @@ describe('text input', () => {
   it('is read by no other module', () => {
     const reads =
       /import [^;]*?\b(readFile|readFileSync|readSync|createReadStream)\b[^']*'node:fs|\.(readFile|readLines|createReadStream|setEncoding)\(|'node:(stream\/consumers|readline)|TextDecoder|of (process\.stdin|stdin\(\))|stdin(\(\))?\.(on|once|read|pipe)\(/
-    const files = readdirSync(join(root, 'src'), {recursive: true, encoding: 'utf8'})
-      .map((file) => file.replaceAll('\\', '/'))
-      .filter((file) => file.endsWith('.ts'))
-    expect(files.filter((file) => reads.test(readFileSync(join(root, 'src', file), 'utf8'))).sort()).toEqual([
+    expect(findSources(reads)).toEqual([
       'cli/help/doc_formatter.ts', // rmqctl's own documentation
       'cli/parser/doc_pages.ts', // the same
       'cli/via/local_tools.ts', // wrapper scripts in PATH

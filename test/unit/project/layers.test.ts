@@ -1,10 +1,11 @@
-import {existsSync, readdirSync, readFileSync} from 'node:fs'
+import {existsSync, readFileSync} from 'node:fs'
 import {posix} from 'node:path'
 import {fileURLToPath} from 'node:url'
 import {describe, expect, it} from 'vitest'
 import {readCommands} from '../../../scripts/manifest.ts'
 
 import {features} from '../../../src/model/capabilities.ts'
+import {findSources, sourceFiles} from '../../helpers/source_files.ts'
 
 /** The directories of `src`, and what each may import. */
 const mayImport: Record<string, string[]> = {
@@ -19,14 +20,9 @@ const mayImport: Record<string, string[]> = {
 }
 
 const root = fileURLToPath(new URL('../../../src', import.meta.url))
-const sources = new Map(
-  readdirSync(root, {recursive: true, encoding: 'utf8'})
-    .filter((file) => file.endsWith('.ts'))
-    .map((file) => [file.replaceAll('\\', '/'), readFileSync(`${root}/${file}`, 'utf8')]),
-)
 
 /** Every import between two files of `src`, including dynamic imports and imports of types. */
-const imports = [...sources].flatMap(([from, source]) =>
+const imports = [...sourceFiles].flatMap(([from, source]) =>
   [...source.matchAll(/(?:from|import|import\()\s*'(\.[^']+)\.ts'/g)].map(([, path = '']) => ({
     from,
     to: `${posix.join(posix.dirname(from), path)}.ts`,
@@ -41,8 +37,6 @@ const directoryOf = (file: string) => file.split('/')[0] ?? ''
 
 const findImports = (matches: (edge: Import) => boolean) =>
   imports.filter(matches).map(({from, to}) => `${from} imports ${to}`)
-
-const findSources = (pattern: RegExp) => [...sources].filter(([, source]) => pattern.test(source)).map(([file]) => file)
 
 /** Returns the nodes along the first cycle of a graph, or an empty array. */
 function findCycle(edges: Import[]): string[] {
@@ -115,34 +109,39 @@ describe('src', () => {
     // A command never imports another command.
     const permitted = directory === 'commands' ? allowed : [directory, ...allowed]
     const isForbidden = ({from, to}: Import) => directoryOf(from) === directory && !permitted.includes(directoryOf(to))
+    expect(findImports(({from}) => directoryOf(from) === directory)).not.toEqual([])
     expect(findImports(isForbidden)).toEqual([])
   })
 
   it('has no import cycle between files', () => {
+    expect(findCycle([...imports, {from: 'lib/float.ts', to: 'lib/json.ts'}])).toContain('lib/float.ts')
     expect(findCycle(imports)).toEqual([])
   })
 
   it.each(['cli', 'operations', 'client'])('has no import cycle between the subdirectories of %s', (directory) => {
+    expect(importsWithin(directory)).not.toEqual([])
     expect(findCycle(importsWithin(directory))).toEqual([])
   })
 
   it('sends requests only from client/api/, and from the rabbitmqadmin emulation', () => {
     const senders = findSources(sendsRequest)
+    expect(senders).toContain('client/api/limits.ts')
     expect(senders.filter((file) => !/^(client\/api|cli\/rabbitmqadmin)\//.test(file))).toEqual([])
   })
 
   it('reads the environment only through the context', () => {
     // Node.js reads RES_OPTIONS and SSL_CERT_* from the real environment, oclif reads SHELL and HOME, and hooks have no context.
-    expect(
-      findSources(/\bprocess\.env\b|\benv\} = process\b/)
-        .filter((file) => !file.startsWith('hooks/'))
-        .sort(),
-    ).toEqual(['cli/oclif/config.ts', 'config/connect.ts', 'config/system_ca.ts', 'start.ts'])
+    expect(findSources(/\bprocess\.env\b|\benv\} = process\b/).filter((file) => !file.startsWith('hooks/'))).toEqual([
+      'cli/oclif/config.ts',
+      'config/connect.ts',
+      'config/system_ca.ts',
+      'start.ts',
+    ])
   })
 
   it('uses the standard streams only through the context, where tests scan them for secrets', () => {
     // The exceptions manage the real process or its terminal.
-    expect(findSources(/(?<!`)\bprocess\.std|\bstd(in|out|err)\b.*\} = process\b/).sort()).toEqual([
+    expect(findSources(/(?<!`)\bprocess\.std|\bstd(in|out|err)\b.*\} = process\b/)).toEqual([
       'commands/top.ts',
       'main.ts',
       'output/signals.ts',
@@ -150,13 +149,14 @@ describe('src', () => {
   })
 
   it('keeps the client away from the streams and the signals of the process', () => {
-    expect(
-      findSources(/\bprocess\.(?!hrtime|getBuiltinModule)|\bconsole\./).filter((file) => file.startsWith('client/')),
-    ).toEqual([])
+    const files = findSources(/\bprocess\.(?!hrtime|getBuiltinModule)|\bconsole\./)
+    expect(files).toContain('output/signals.ts')
+    expect(files.filter((file) => file.startsWith('client/'))).toEqual([])
   })
 
   it('has no I/O and no clock in model/', () => {
     const impure = /\bawait |\basync |\bprocess\.|\bDate\.now|from '(?!\.|node:crypto)|lib\/(clock|poll)/
+    expect(findSources(impure)).toContain('lib/poll.ts')
     expect(findSources(impure).filter((file) => file.startsWith('model/'))).toEqual([])
   })
 
@@ -175,11 +175,12 @@ describe('src', () => {
 
   it('documents every exported function of model/, client/ and operations/', () => {
     const undocumented = /(?<!\*\/\n)^export (async |function |const \w+(: \w+)? = (async )?[(<])/m
+    expect('}\n\nexport const list = (').toMatch(undocumented)
     expect(findSources(undocumented).filter((file) => /^(model|client|operations)\//.test(file))).toEqual([])
   })
 
   it('names the endpoint of every function in client/api/ that sends a request', () => {
-    const declarations = [...sources]
+    const declarations = [...sourceFiles]
       .filter(([file]) => file.startsWith('client/api/'))
       .flatMap(([, source]) => source.split(/\n\n(?=\S)/))
     const senders = declarations.filter(
@@ -208,7 +209,7 @@ describe('src', () => {
 
   it('uses every capability, by its name or its endpoint', () => {
     const table = 'model/capabilities.ts'
-    const names = sources.get(table)?.match(/(?<=^ {2})\w+(?=: \{)/gm) ?? []
+    const names = sourceFiles.get(table)?.match(/(?<=^ {2})\w+(?=: \{)/gm) ?? []
     const withEndpoint = Object.entries(features).flatMap(([name, feature]) => ('endpoint' in feature ? [name] : []))
     const isNamed = (name: string) => findSources(new RegExp(`'${name}'`)).some((file) => file !== table)
     expect(names).toEqual(expect.arrayContaining([...Object.keys(features), 'nativeMqtt']))

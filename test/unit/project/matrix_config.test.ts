@@ -26,9 +26,9 @@ it('a test file runs on exactly the versions that it declares', () => {
 
 it('every test file runs in npm test or in the matrix', () => {
   const inMatrix = new Set(allProjects.flatMap(({test}) => list(test.include, test.exclude)))
-  expect(list(['test/**/*.test.ts'], ['test/{checks,unit,commands}/**']).filter((file) => !inMatrix.has(file))).toEqual(
-    [],
-  )
+  const files = list(['test/**/*.test.ts'], ['test/{checks,unit,commands}/**'])
+  expect(files).not.toEqual([])
+  expect(files.filter((file) => !inMatrix.has(file))).toEqual([])
 })
 
 it('every safety test is in the directory of a feature', () => {
