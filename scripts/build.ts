@@ -4,7 +4,7 @@ import {join, resolve} from 'node:path'
 
 import {build} from 'rolldown'
 
-import config from '../rolldown.config.js'
+import config from '../rolldown.config.ts'
 import {globalFlagGroups} from '../src/cli/parser/flags.ts'
 import {describeCommand} from '../src/cli/parser/manifest_entry.ts'
 import {mapValues} from '../src/lib/collections.ts'

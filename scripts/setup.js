@@ -80,7 +80,7 @@ export function build() {
     'scripts/licenses.ts',
     'scripts/man_pages.ts',
     'scripts/manifest.ts',
-    'rolldown.config.js',
+    'rolldown.config.ts',
     'package-lock.json',
   ]
   const changedMs = Math.max(findLatestChangeMs(inRoot('src')), ...files.map((file) => statSync(inRoot(file)).mtimeMs))

@@ -79,7 +79,7 @@ afterAll(async () => {
 })
 
 it('builds the same commands, manual pages and packages as Linux', {timeout: buildTimeoutMs}, async () => {
-  const {exitCode, stderr} = await wine.cmd('node scripts/build.ts --manifest', checkout)
+  const {exitCode, stderr} = await wine.cmd('npm run manifest --offline', checkout)
   expect(exitCode, stderr).toBe(0)
   const describeBuild = (directory: string) => ({
     manifest: readFileSync(join(directory, 'oclif.manifest.json'), 'utf8'),
@@ -158,8 +158,8 @@ it('exits with 130 after a simulated Ctrl-C', async () => {
 
 // This destroys the build, so it comes last.
 it('fails a build that has no commands, and leaves nothing of it', {timeout: buildTimeoutMs}, async () => {
-  const config = readFileSync(join(root, 'rolldown.config.js'), 'utf8')
-  write('my clone/rolldown.config.js', config.replace('commands|hooks', 'elsewhere'))
+  const config = readFileSync(join(root, 'rolldown.config.ts'), 'utf8')
+  write('my clone/rolldown.config.ts', config.replace('{commands,hooks}', 'elsewhere'))
   expect(await build()).toMatchObject({exitCode: 1, stderr: expect.stringContaining('dist/commands has no commands')})
   expect(existsSync(join(checkout, 'dist'))).toBe(false)
 })

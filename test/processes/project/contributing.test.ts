@@ -19,7 +19,7 @@ it('the example command in CONTRIBUTING.md compiles, builds and runs', {timeout:
     'src',
     'LICENSE',
     'package.json',
-    'rolldown.config.js',
+    'rolldown.config.ts',
     'tsconfig.json',
   ])
     cpSync(join(root, name), join(clone, name), {recursive: true})

@@ -1,20 +1,19 @@
-import {readdirSync} from 'node:fs'
+import {globSync} from 'node:fs'
 import {join} from 'node:path'
 
 import {defineConfig} from 'rolldown'
 
 /** oclif loads commands and hooks by the paths of their files. */
-const entries = readdirSync(join(import.meta.dirname, 'src'), {recursive: true, encoding: 'utf8'})
-  .flatMap((file) => /^(?:commands|hooks)\/.*(?=\.ts$)/.exec(file.replaceAll('\\', '/')) ?? [])
+const entries = globSync('{commands,hooks}/**/*.ts', {cwd: join(import.meta.dirname, 'src')})
+  .map((file) => file.replaceAll('\\', '/').replace(/\.ts$/, ''))
   .sort()
 
 /**
  * Describes a file of the bundle that has these modules, and all that they import unless an earlier group has it.
  *
- * @param {string} name
- * @param {string[]} modules paths in `src`, without the extension
+ * @param modules paths in `src`, without the extension
  */
-const groupModules = (name, modules) => ({
+const groupModules = (name: string, modules: string[]) => ({
   name,
   test: new RegExp(`/src/(${modules.join('|')})\\.ts$`.replaceAll('/', '[\\\\/]')),
 })
