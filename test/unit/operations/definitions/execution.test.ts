@@ -72,7 +72,8 @@ describe('the stages of a plan', () => {
     skipRetryDelays()
     broker.addQueue('q')
     broker.accept(/^POST \/definitions/)
-    await execute({queues: createNames(21), ...queueDeletion})
+    const outcomes = await execute({queues: createNames(21), ...queueDeletion})
+    expect([outcomes[0], outcomes.at(-1)]).toEqual([expect.stringContaining('skipped queues of the import'), 'skipped'])
     expect(broker.queues.has('q')).toBe(true)
   })
 
@@ -290,7 +291,7 @@ describe('an interruption', () => {
 
   it('starts no further stage', async () => {
     setLimit(1)
-    await execute(higherLimit, () => interruption.abort())
+    expect(await execute(higherLimit, () => interruption.abort())).toEqual(['skipped'])
     expect(broker.writes).toEqual([])
   })
 
@@ -354,7 +355,7 @@ describe('a replacement', () => {
       /^PUT \/global-parameters/,
       () => void Object.assign(broker.queues.get('q') ?? {}, {overrides: {state: 'down'}}),
     )
-    await execute(conversion, undefined, {allowsLoss: true})
+    expect(await execute(conversion, undefined, {allowsLoss: true})).toEqual([expect.stringContaining('is down')])
     expect(broker.getPayloads('q')).toHaveLength(3)
   })
 
@@ -362,8 +363,9 @@ describe('a replacement', () => {
     broker.addUser('web')
     broker.setConsumer('q', 'web')
     reject(/^PUT \/parameters\/shovel/)
-    await execute(conversion)
+    expect(await execute(conversion)).toEqual([expect.stringContaining('rejected')])
     expect(broker.writes).not.toContain('PUT /user-limits/web/max-connections')
+    expect(broker.writes).toContainEqual(expect.stringMatching(/^PUT \/parameters\/shovel/))
   })
 })
 
@@ -384,13 +386,13 @@ describe('the old queue of a replacement', () => {
   it('keeps a message that arrives after the last check', async () => {
     broker.addQueue('q', createMessages(1))
     broker.once(/^DELETE \/queues\/q$/, () => void fill())
-    await execute({queues: [{name: 'q', type: 'quorum'}]})
+    expect(await execute({queues: [{name: 'q', type: 'quorum'}]})).toEqual(['done'])
     expect(broker.getPayloads('q')).toHaveLength(6)
   })
 
   it('keeps the messages that a stale count of 0 hides', async () => {
     broker.addQueue('q', createMessages(3), {'x-queue-type': 'quorum'}).overrides = {messages: 0, messages_ready: 0}
-    await execute({queues: [{name: 'q', type: 'classic'}]})
+    expect(await execute({queues: [{name: 'q', type: 'classic'}]})).toEqual(['done'])
     expect(broker.getPayloads('q')).toHaveLength(3)
   })
 })
@@ -403,10 +405,12 @@ describe('a change that has failed its check', () => {
     ]
     onTestFinished(() => void vi.restoreAllMocks())
     setLimit(1)
-    await execute(higherLimit, () => setLimit(99))
+    expect(await execute(higherLimit, () => setLimit(99))).toEqual([expect.stringContaining(hasChanged)])
     broker.addVhost('old')
     setOldQueue(0)
-    await execute(absent({vhosts: [{name: 'old'}]}), () => setOldQueue(1))
+    expect(await execute(absent({vhosts: [{name: 'old'}]}), () => setOldQueue(1))).toEqual([
+      expect.stringContaining('have come into use'),
+    ])
     expect(attempts.map(({mock}) => mock.calls.length)).toEqual([0, 0])
   })
 

@@ -1,6 +1,5 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 import {clock} from '../../../../../src/lib/clock.ts'
-import {ignoreError, ToolError} from '../../../../../src/lib/errors.ts'
 import {toRisk} from '../../../../../src/model/risks/risk.ts'
 import {applyRecovery, continuePlan} from '../../../../../src/operations/definitions/apply/recovery.ts'
 import {kindOf} from '../../../../../src/operations/definitions/kinds/index.ts'
@@ -107,21 +106,25 @@ describe('a plan', () => {
 })
 
 describe('a recovery', () => {
-  const recover = (recovery?: Recovery) =>
-    applyRecovery(
+  /** @returns the output */
+  async function recover(recovery?: Recovery): Promise<string> {
+    const {context, readOutput} = createRecordedContext()
+    await applyRecovery(
       {
         client: connectToMock(),
-        io: createRecordedContext().context.io,
+        io: context.io,
         outcomes: new Outcomes(),
         allowsLoss: () => true,
       },
       recovery as Recovery,
-    ).catch(ignoreError(ToolError))
+    )
+    return readOutput()
+  }
 
   it('does not discard a queue that has gone down since the plan', async () => {
     const [recovery] = await listRecoveries(conversion)
     broker.addQueue('q', createMessages(3), item.from.arguments).overrides = {state: 'down'}
-    await recover(recovery)
+    expect(await recover(recovery)).toContain('is down')
     expect(broker.getPayloads('q')).toHaveLength(3)
   })
 
@@ -132,7 +135,9 @@ describe('a recovery', () => {
     arrange()
     broker.setConsumer('q', 'web')
     broker.on(/^PUT \/parameters\/shovel/, () => [400, {error: 'bad_request', reason: 'rejected'}])
-    await recover((await listRecoveries(conversion))[0])
+    const [recovery] = await listRecoveries(conversion)
+    expect(recovery?.blockedUsers).toEqual(['web'])
+    await expect(recover(recovery)).rejects.toThrow('rejected')
     expect(broker.writes).not.toContain('PUT /user-limits/web/max-connections')
   })
 
