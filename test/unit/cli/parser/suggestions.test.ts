@@ -47,9 +47,9 @@ describe('an unknown command', () => {
   const tool = identifyTool('rmqctl')
   const manifest = readManifest(sourceConfig, tool)
   const objects = new Set(
-    Object.values(manifest.commands).flatMap(({id, effect}) =>
-      effect === 'write' ? (/_(.*)/.exec(id)?.[1] ?? []) : [],
-    ),
+    manifest.commands
+      .values()
+      .flatMap(({id, effect}) => (effect === 'write' ? (/_(.*)/.exec(id)?.slice(1) ?? []) : [])),
   )
   const suggestFor = (verb: string) =>
     [...objects].flatMap(
@@ -57,6 +57,7 @@ describe('an unknown command', () => {
     )
 
   it.each(['list', 'describe', 'detail', 'check', 'see', 'read'])('%s_… never suggests a write', (verb) => {
+    expect(objects).toContain('queue')
     // The lists and checks of the node's CLI tool count as changes too.
     for (const line of suggestFor(verb).filter((each) => !each.includes(`${verb}_`)))
       expect(lookUpCommand(manifest, tool, line.split(' ')).command?.entry.effect, line).toBe('read')
@@ -65,6 +66,7 @@ describe('an unknown command', () => {
   it.each(['declare', 'create', 'define', 'get', 'set', 'start', 'restart'])(
     '%s_… never suggests a removal',
     (verb) => {
+      expect(objects).toContain('queue')
       expect(
         suggestFor(verb).filter((line) => /\b(delete|clear|close|purge|remove|reset|stop|forget)/.test(line)),
       ).toEqual([])
