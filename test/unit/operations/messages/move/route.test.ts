@@ -107,7 +107,13 @@ describe('the claim of a route', () => {
   it('is not renewed after a takeover', async () => {
     const route = await open()
     broker.exchanges.delete(route.name)
-    vi.advanceTimersByTime(2000)
+    broker.requests.length = 0
+    const renew = () => {
+      vi.advanceTimersByTime(2000)
+      return broker.requests.length
+    }
+    // Renewals do not overlap, so a second request shows that the first renewal was not cut short by `stopRenewal`.
+    await expect.poll(renew).toBeGreaterThan(1)
     await route.stopRenewal()
     expect(broker.leftovers).toEqual([])
   })
