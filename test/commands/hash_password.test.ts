@@ -35,6 +35,7 @@ describe('hash_password', () => {
 
   it('uses a new salt each time', async () => {
     const hashes = [await run('-q', 'hash_password', 'x'), await run('-q', 'hash_password', 'x')]
+    expect(hashes.map(({stdout}) => isHashOf(stdout, 'sha256', 'x'))).toEqual([true, true])
     expect(hashes[0]?.stdout).not.toBe(hashes[1]?.stdout)
   })
 

@@ -417,7 +417,7 @@ describe('move_messages', () => {
 
     it('keeps the policies of the virtual host', async () => {
       broker.policies.set('own', {name: 'own', pattern: '^none$', 'apply-to': 'queues', priority: 0, definition: {}})
-      await run('move_messages', 'a', 'b')
+      expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
       expect([...broker.policies.keys()]).toEqual(['own'])
     })
 

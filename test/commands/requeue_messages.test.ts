@@ -194,7 +194,10 @@ describe('requeue_messages', () => {
     for (const name of ['orders', 'mails']) broker.bind('retry', name)
     broker.addQueue('delay', [], {'x-dead-letter-exchange': 'retry'})
     broker.addQueue('failed', [{payload: 'old', headers: {'x-first-death-queue': 'delay'}}])
-    await run('requeue_messages', 'failed')
+    expect(await run('requeue_messages', 'failed')).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining('usable queue of origin'),
+    })
     expect(broker.getPayloads('failed')).toEqual(['old'])
   })
 

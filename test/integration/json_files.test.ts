@@ -44,5 +44,6 @@ it.each([
     JSON.stringify(value),
   )
   expect(exitCode).not.toBe(0)
+  expect(stderr).toContain('Validation failed')
   expect(stdout + stderr).not.toMatch(/s3cret|115,\s*51,\s*99/)
 })

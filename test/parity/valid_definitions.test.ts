@@ -27,6 +27,7 @@ it('validate accepts every policy key that the broker accepts', async () => {
     return taken
   }
   const all = await Promise.all(Object.keys(policySettings).filter(getsResponse).map(listAccepted))
+  expect(all).not.toEqual([])
   expect(all.flat()).toEqual([])
 })
 
@@ -50,6 +51,7 @@ it('validate accepts every queue argument that the broker accepts and uses', asy
   const all = await Promise.all(
     ['classic', 'quorum', 'stream'].flatMap((type) => names.map((name) => listAccepted(name, type))),
   )
+  expect(all).not.toEqual([])
   expect(all.flat()).toEqual([])
 })
 
@@ -82,6 +84,7 @@ it('validate accepts every argument that the broker accepts for a queue type', a
   const all = await Promise.all(
     ['classic', 'quorum', 'stream'].flatMap((type) => names.map((name) => declare(type, name))),
   )
+  expect(all).not.toEqual([])
   expect(all.flat()).toEqual([])
 })
 

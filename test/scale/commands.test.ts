@@ -119,6 +119,7 @@ describe('the cost of a command grows only as growth.ts says', () => {
 })
 
 it('has a case for every command', () => {
+  expect(commands.map(({id}) => id)).toContain('list_queues')
   const untested = commands.filter((command) => !isExempt(command.id) && listCases(command).length === 0)
   expect(untested.map(({id}) => id)).toEqual([])
 })

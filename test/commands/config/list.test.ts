@@ -24,7 +24,7 @@ describe('config list', () => {
 
   it('prints nothing if there are no profiles', async () => {
     config.write('')
-    expect((await config.run('list', '-q')).stdout).toBe('')
+    expect(await config.run('list', '-q')).toMatchObject({exitCode: 0, stdout: ''})
     expect(JSON.parse((await config.run('list', '--formatter', 'json')).stdout)).toEqual([])
   })
 })

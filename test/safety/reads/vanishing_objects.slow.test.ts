@@ -138,6 +138,7 @@ describe('each read command ends as it does before or after, if between any two 
     await setUp()
     const recordings = []
     for await (const argv of generateCommandLines(vhost)) recordings.push(await record(argv))
+    expect(recordings.flatMap(({responses}) => responses)).not.toEqual([])
     await change()
     const failures: string[] = []
     for await (const argv of generateCommandLines(vhost)) {
@@ -165,6 +166,7 @@ describe('each read command ends as it does before or after, if between any two 
 it('each read command ends as usual while queues, connections and virtual hosts come and go', async () => {
   const steady = []
   for await (const argv of generateCommandLines(sharedVhost)) steady.push(await runRmqctl(broker, argv, asRmqctl))
+  expect(steady.map(({exitCode}) => exitCode)).toContain(0)
   let isRunning = true
   const repeat = async (cycle: (name: string) => Promise<unknown>) => {
     for (let count = 0; isRunning; count++) await cycle(`churn${count}`)

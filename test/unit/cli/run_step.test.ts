@@ -8,6 +8,7 @@ describe('runStep', () => {
   it("passes on the environment without rmqctl's variables", async () => {
     const script = 'process.exitCode = process.env.KEPT && !process.env.RMQCTL_PASSWORD ? 0 : 1'
     expect(await runScript(script)).toBeUndefined()
+    expect(await runScript('process.exitCode = 1')).toBeDefined()
   })
 
   it('reports how a program has failed', async () => {

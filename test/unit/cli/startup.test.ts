@@ -78,6 +78,7 @@ describe('a start of list_queues', () => {
 
 it.each(['help', 'hash_password s3cret'])('%s loads no HTTP client', async (line) => {
   const {modules} = await recordStart(line.split(' '))
+  expect(modules).toContain('NativeModule fs')
   expect(modules).not.toContain('NativeModule http')
 })
 

@@ -79,9 +79,9 @@ it('config add does not test a new profile with the headers of the environment',
 it('a named user does not get the password of the default Secret', async () => {
   const layers = [createFlagLayer({kubernetes: 'mq/mq', username: 'alice'})]
   const [url] = findUrls(layers)
-  expect(await new CredentialResolver(createTestContext()).select(layers, url as UrlSource)).not.toHaveProperty(
-    'secret',
-  )
+  const selected = await new CredentialResolver(createTestContext()).select(layers, url as UrlSource)
+  expect(selected).toMatchObject({username: {value: 'alice'}})
+  expect(selected).not.toHaveProperty('secret')
 })
 
 it('an SSH tunnel encrypts the way only to the bastion itself', async () => {

@@ -156,7 +156,7 @@ describe.skipIf(process.platform === 'win32')('the round-robin state file', () =
 
   it('is not written through a world-writable directory', async () => {
     make('.cache', 0o777)
-    await arranged()
+    expect((await arranged()).sort()).toEqual(['a', 'b'])
     expect(existsSync(stateFile())).toBe(false)
   })
 })

@@ -177,6 +177,8 @@ describe('the journal of a restart', () => {
   it('is ignored under a name that rmqctl could not have generated', async () => {
     cluster.globalParameters.set('rmqctl-restarting-x; reset', {...progress, heartbeat: null})
     expect(await listInterrupted(client)).toEqual([])
+    cluster.globalParameters.set('rmqctl-restarting-x', {...progress, heartbeat: null})
+    expect(await listInterrupted(client)).toHaveLength(1)
   })
 })
 
@@ -209,6 +211,8 @@ describe('a run', () => {
     cluster.onRequest = (request) =>
       request.startsWith('PUT /global') && cluster.globalParameters.size > 0 ? [400, {reason: 'refused'}] : undefined
     expect(await restart('rabbit@mq1', () => {})).toEqual([])
+    cluster.onRequest = () => undefined
+    expect(await restart('rabbit@mq1', () => {})).toContain('drain')
   })
 
   it('does not restart the node of its only URL after a signal during the drain', async () => {

@@ -99,6 +99,8 @@ describe.each(['alert', 'errorVerbatim', 'log', 'logBanner'] satisfies (keyof Io
   })
 
   it('redacts a secret that would span two lines', () => {
-    expect(write('Setting to hunter2 and s3cret', true)).not.toMatch(/hunter2|s3cret/)
+    const written = write('Setting to hunter2 and s3cret', true)
+    expect(written).toContain('Setting to')
+    expect(written).not.toMatch(/hunter2|s3cret/)
   })
 })

@@ -21,6 +21,7 @@ describe.each(['package-lock.json', 'packaging/package-lock.json'])('the package
   })
 
   it('are not deprecated', () => {
+    expect(locked.length).toBeGreaterThan(1)
     expect(locked.filter(([, {deprecated}]) => deprecated).map(([path]) => path)).toEqual([])
   })
 })

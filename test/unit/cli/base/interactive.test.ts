@@ -148,8 +148,12 @@ describe('a failed connection', () => {
   })
 
   it('does not list them if an option names the broker, or in a log', async () => {
-    expect(await fail('ECONNREFUSED', ['--profile', 'prod'])).not.toContain('Saved')
-    expect(await fail('ECONNREFUSED', [], {...terminal, isTTY: false})).not.toContain('Saved')
+    const named = await fail('ECONNREFUSED', ['--profile', 'prod'])
+    const logged = await fail('ECONNREFUSED', [], {...terminal, isTTY: false})
+    for (const stderr of [named, logged]) {
+      expect(stderr).toMatch(/refused/i)
+      expect(stderr).not.toContain('Saved')
+    }
   })
 })
 

@@ -138,8 +138,8 @@ describe('an alias', () => {
   })
 
   it('is not looked up, and no file read, if a command has the name', async () => {
-    const {stderr} = await run('--aliases-file', join(directory, 'missing'), 'list_users', '--dry-run')
-    expect(stderr).toBe('')
+    const outcome = await run('--aliases-file', join(directory, 'missing'), 'list_users', '--dry-run')
+    expect(outcome).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   for (const [description, path, code] of [

@@ -96,6 +96,7 @@ it.each([
 
 describe('a command that prints a table of its changes', () => {
   it('has no options of a list, which would filter only the table', () => {
+    expect(writingCommands.map(({id}) => id)).toContain('delete_queue')
     expect(writingCommands.filter(({flags}) => flags.sort || flags.watch).map(({id}) => id)).toEqual([])
   })
 

@@ -81,10 +81,12 @@ describe('a nested command', () => {
   it('that names a broker does not use that of its parent', async () => {
     const {context} = createRecordedContext({env: {HOME: '/nonexistent'}})
     const parent = Object.assign(new Connection(createSettings(origin)), {client: connectToMock()})
-    fakeServers.set('http://two:15672', () => [204])
+    const other = vi.fn((): [number] => [204])
+    fakeServers.set('http://two:15672', other)
     broker.accept(/^DELETE/)
     const invocation = await parseNested(context, sourceConfig, 'delete_vhost', ['old', '--url', 'http://two:15672'])
     await createCommand({invocation, context, parent}).start()
+    expect(other).toHaveBeenCalled()
     expect(broker.writes).toEqual([])
   })
 

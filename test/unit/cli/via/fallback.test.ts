@@ -40,11 +40,13 @@ describe("the node's tool", () => {
   it('does not import the file of the same name on the node', async () => {
     broker.on(/./, () => [503])
     expect(await usesTool('import_definitions', toFile({}))).toBe(false)
+    expect(broker.requests).not.toEqual([])
   })
 
   it('does not take over a line of a batch', async () => {
     broker.on(/./, () => [503])
     expect(await usesTool('batch', writeTemporaryFile('batch', 'delete_vhost old'))).toBe(false)
+    expect(broker.writes).toEqual(['DELETE /vhosts/old'])
   })
 
   it('does not take over for one of several profiles', async () => {

@@ -206,6 +206,7 @@ describe('a write that is held up', () => {
         messages.get(guarded, {vhost: '/', name: 'q'}, {count: 1, ackMode: 'keep'}),
       ),
     ).toBe(false)
+    expect([broker.getPayloads('q'), broker.writes]).toEqual([['m1'], ['POST /queues/q/get']])
   })
 
   it('gives up if every check is outdated before the request is sent', async () => {

@@ -42,6 +42,7 @@ describe('a plan for a virtual host whose client consumes nothing', () => {
     ['the description', {vhosts: [{name: '/', description: 'new', default_queue_type: 'classic'}]}],
   ])('may change %s', async (_, definitions) => {
     connect()
+    expect((await planDefinitions(definitions)).changes).not.toEqual([])
     expect(await breaksClients(definitions)).toBe(false)
   })
 

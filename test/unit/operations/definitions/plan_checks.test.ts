@@ -593,7 +593,10 @@ it('a user who cannot see topic permissions deletes a topic exchange without a r
   broker.addExchange('x', 'topic')
   broker.responses.set('/feature-flags', [{name: 'khepri_db', state: 'enabled'}])
   setTags('policymaker')
-  expect(await listRisks(absent({exchanges: [{name: 'x'}]}))).toBe('')
+  expect(await planDefinitions(absent({exchanges: [{name: 'x'}]}))).toMatchObject({
+    changes: [{action: 'delete'}],
+    risks: [],
+  })
 })
 
 describe('--undo-file', () => {

@@ -121,6 +121,7 @@ describe('--prune', () => {
     it('keeps users, whatever their names', async () => {
       broker.addUser('old')
       expect(await listDeleted({rmqctl, users: []}, {pruneUsers: true})).toEqual([])
+      expect(await listDeleted({users: []}, {pruneUsers: true})).toEqual(['old'])
     })
 
     it('refuses an invalid pattern instead of owning everything', async () => {
@@ -163,6 +164,8 @@ it.each([{rabbit_version: '4.2.5'}, {}])(
     broker.addQueue('q')
     broker.addExchange('x', 'headers')
     broker.bind('x', 'q', '', {arguments: args})
-    expect(await listDeleted({...header, bindings: [{source: 'x', destination: 'q', arguments: args}]})).toEqual([])
+    broker.bind('x', broker.addQueue('unlisted').name, '', {arguments: args})
+    const bindings = [{source: 'x', destination: 'q', arguments: args}]
+    expect(await listDeleted({...header, bindings})).toEqual(['x → unlisted'])
   },
 )

@@ -52,7 +52,7 @@ it('all queues share one tick if their counts never change', async () => {
 it('empty queues are not waited for', async () => {
   for (const name of ['a', 'b']) broker.addQueue(name)
   await convert([0])
-  expect(sleepsMs).toEqual([])
+  expect([hasRunEnded, sleepsMs]).toEqual([true, []])
 })
 
 it('a failed request ends the wait, and the conversion succeeds', async () => {

@@ -66,7 +66,7 @@ describe('a shovel that stays', () => {
     ['a queue with the name of one in another virtual host', {...toQueue, 'dest-uri': 'amqp:///b'}, queue('out')],
   ])('is no risk for a plan that deletes %s', async (_, ends, objects) => {
     broker.setParameters(createShovel(ends))
-    expect(await listRisks(absent(objects))).toEqual([])
+    expect(await planDefinitions(absent(objects))).toMatchObject({changes: [{action: 'delete'}], risks: []})
   })
 
   it.each([
@@ -112,6 +112,7 @@ describe('a shovel that stays', () => {
 
 it('a shovel is no risk if the plan deletes or redirects it', async () => {
   broker.setParameters(createShovel(toQueue))
+  expect(await listRisks(absent(queue('out')))).toEqual(['shovel-route queue out'])
   expect(await listRisks(absent({...queue('out'), parameters: [createShovel(toQueue)]}))).toEqual([])
   const redirected = createShovel({...toQueue, 'dest-queue': 'other'})
   expect(await listRisks({...absent(queue('out')), parameters: [redirected]})).toEqual([])
@@ -119,5 +120,6 @@ it('a shovel is no risk if the plan deletes or redirects it', async () => {
 
 it('a user who may not list shovels can delete a queue', async () => {
   broker.on(/^GET \/parameters/, () => accessRefused)
-  expect(await listRisks(absent(queue('out')))).toEqual([])
+  expect(await planDefinitions(absent(queue('out')))).toMatchObject({changes: [{action: 'delete'}], risks: []})
+  expect(broker.requests).toContainEqual(expect.stringMatching(/^GET \/parameters/))
 })

@@ -1053,6 +1053,7 @@ describe('the upgrade tests on real brokers', () => {
   it('run the command of every rule that suggests one', () => {
     const followed = listRulesPassedTo('followAdvice')
     const withAdvice = cases.flatMap(([name, {command}]) => (command ? [name] : []))
+    expect(withAdvice).toContain('khepri')
     expect(withAdvice.filter((name) => !followed.has(name) && !(name in exemptions))).toEqual([])
   })
 })

@@ -117,6 +117,7 @@ describe.each(Object.entries(transfers))('%s', (_, transfer) => {
 describe('withoutOwnItems', () => {
   it.each(['restart', 'purge'])('omits what a %s leaves', (sample) => {
     const {nodes: _, definitions, ...lists} = readSample(sample)
+    expect(JSON.stringify(definitions ?? lists)).toContain('rmqctl-')
     expect(JSON.stringify(withoutOwnItems(definitions ?? lists))).not.toContain('rmqctl-')
   })
 

@@ -56,7 +56,8 @@ it.each([
 
 describe('a move out of a quorum queue', () => {
   it.each(['1', '2', '3'])('waits for no tick with --count %s', async (count) => {
-    await move('--count', count)
+    expect(await move('--count', count)).toMatchObject({exitCode: 0})
+    expect(broker.getPayloads('b')).toHaveLength(Math.min(Number(count), 2))
     expect([listWaits(), broker.leftovers]).toEqual([[], []])
   })
 

@@ -254,6 +254,7 @@ describe('a restore', () => {
       broker.addExchange('events', 'direct', fields)
       broker.bind('events', 'orders', 'another key')
       await restore(message('m1', 'events'))
+      expect(broker.getPayloads('orders')).toEqual(['m1'])
       expect(broker.writes).not.toContain('POST /exchanges/events/publish')
     },
   )

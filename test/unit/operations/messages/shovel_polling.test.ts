@@ -123,6 +123,7 @@ describe('the loop that polls a shovel', () => {
       if (seconds() > 0) broker.shovels.clear()
     })
     await followShovel({signal: AbortSignal.abort()})
+    expect(broker.shovels.size).toBe(0)
     expect(broker.writes).toEqual([])
   })
 
@@ -133,6 +134,7 @@ describe('the loop that polls a shovel', () => {
       if (seconds() > 40) broker.shovels.clear()
     })
     await followShovel()
+    expect(seconds()).toBeGreaterThan(40)
     expect(broker.writes).toEqual([])
   })
 

@@ -77,7 +77,12 @@ describe.each<[string, string[] | undefined, string]>([
 
   it('a run deletes nothing while a user who may write is not blocked', async () => {
     const broker = createBroker(version, listeners)
-    expect(await replaceAll(connectToMock(), createSilentContext().io, [exchangeItem, queueItem])).toBe(false)
+    const errors: unknown[] = []
+    const onItemDone = (_: unknown, error?: Error) => errors.push(error?.message)
+    expect(await replaceAll(connectToMock(), createSilentContext().io, [exchangeItem, queueItem], {onItemDone})).toBe(
+      false,
+    )
+    expect(errors).toEqual([expect.stringContaining(reason), expect.stringContaining("user 'web' may now publish")])
     expect(broker.writes.filter((write) => /^DELETE \/\w+\/(orders|events)$/.test(write))).toEqual([])
   })
 })

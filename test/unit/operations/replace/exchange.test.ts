@@ -142,7 +142,9 @@ describe('replacing an exchange', () => {
   })
 
   it('does not begin after an interruption', async () => {
-    await replaceAll(connectToMock(), createSilentContext().io, [item], {signal: AbortSignal.abort()})
+    expect(await replaceAll(connectToMock(), createSilentContext().io, [item], {signal: AbortSignal.abort()})).toBe(
+      false,
+    )
     expect(broker.exchanges.get('events')).toMatchObject(from)
   })
 

@@ -134,7 +134,9 @@ describe('the inspection after an interruption', () => {
   it('does not take a new queue that is dead for the half-deleted old one', async () => {
     broker.addQueue('orders', createMessages(1), quorum).overrides = {open_files: {}}
     broker.on(/^POST \/queues/, () => [400, {error: 'bad_request', reason: 'noproc'}])
-    await runPhases({...createItem(), pending: {action: 'delete', queue: 'orders'}}, inspectQueues)
+    expect(
+      await runPhases({...createItem(), pending: {action: 'delete', queue: 'orders'}}, inspectQueues),
+    ).toMatchObject({message: expect.stringContaining('does not respond')})
     expect(broker.getPayloads('orders')).toEqual(['m1'])
   })
 
@@ -192,6 +194,9 @@ describe('a queue that the plan has found unavailable', () => {
     broker.addQueue('orders', createMessages(1), quorum).overrides = down
     await runPhases(createItem(quorum, classic), discardUnavailableQueues)
     expect(broker.getPayloads('orders')).toEqual(['m1'])
+    broker.globalParameters.clear()
+    await discard()
+    expect(broker.queues.has('orders')).toBe(false)
   })
 })
 
@@ -339,7 +344,7 @@ describe('the deletion of an old queue', () => {
 
   it('is not sent on the word of a stale count of 0', async () => {
     broker.addQueue('orders', createMessages(1), quorum).overrides = {messages: 0, messages_ready: 0}
-    await runPhases(createItem(quorum, classic), swapQueues)
+    expect(await runPhases(createItem(quorum, classic), swapQueues)).toMatchObject({message: "'orders' is in use."})
     expect(broker.getPayloads('orders')).toEqual(['m1'])
   })
 

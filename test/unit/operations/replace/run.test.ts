@@ -93,7 +93,9 @@ describe('a blocked user', () => {
 describe('a run', () => {
   it('blocks nobody and deletes nothing if the broker refuses shovels', async () => {
     refuse(/^PUT \/parameters/)
-    expect(await replace({blockedUsers: ['web']})).toBe(false)
+    const errors: unknown[] = []
+    expect(await replace({blockedUsers: ['web'], onItemDone: (_, error) => errors.push(error?.message)})).toBe(false)
+    expect(errors).toEqual([expect.stringContaining('refused')])
     expect(broker.writes.filter((write) => /user-limits|orders/.test(write))).toEqual([])
   })
 
@@ -179,8 +181,11 @@ describe('the recovery of a run', () => {
 
   it('does nothing if another process has finished it', async () => {
     const unfinished = await interrupt()
+    const recover = () => ReplacementRun.recover(connectToMock(), unfinished, async () => 'recovered')
     broker.globalParameters.clear()
-    await expect(ReplacementRun.recover(connectToMock(), unfinished, async () => 'recovered')).resolves.toBeUndefined()
+    expect(await recover()).toBeUndefined()
+    await interrupt()
+    expect(await recover()).toBe('recovered')
   })
 
   it('is refused if a shovel has begun to use the queue', async () => {
@@ -290,6 +295,8 @@ describe('a stored journal', () => {
   it('is not listed if no path can name its virtual host', async () => {
     broker.globalParameters.set(name, createJournal({vhost: '..', items: []}))
     expect(await listJournals(connectToMock())).toEqual([])
+    broker.globalParameters.set(name, createJournal({items: []}))
+    expect(await listJournals(connectToMock())).toMatchObject([{name}])
   })
 
   it('is used only under a name that rmqctl could have generated', async () => {
@@ -320,18 +327,24 @@ describe('the shovels of a virtual host', () => {
   it.each(['amqp:///web', 'amqp://remote/%2F'])('are not stopped for a queue of the same name at %s', async (uri) => {
     broker.shovels.set(shovel.name, {...shovel.value, 'src-uri': uri})
     expect(await listShovelsToStop(connectToMock(), [createItem()], [shovel])).toEqual([])
+    broker.shovels.set(shovel.name, shovel.value)
+    expect(await listShovelsToStop(connectToMock(), [createItem()], [shovel])).toMatchObject([{name: 'feed'}])
   })
 
   it('are not overwritten if someone has created them again', async () => {
     broker.shovels.set(shovel.name, {})
     await restoreShovels(connectToMock(), [shovel])
     expect(broker.writes).toEqual([])
+    broker.shovels.clear()
+    await restoreShovels(connectToMock(), [shovel])
+    expect([...broker.shovels.keys()]).toEqual(['feed'])
   })
 
   it('are not taken for pending moves of a queue', async () => {
     broker.shovels.set(shovel.name, shovel.value)
     broker.shovels.set('rmqctl-move-1', {...shovel.value, 'src-queue': 'other'})
     await finishPendingMoves(connectToMock(), [createItem()])
+    expect(broker.requests).toContainEqual(expect.stringMatching(/^GET \/parameters/))
     expect(broker.writes).toEqual([])
   })
 

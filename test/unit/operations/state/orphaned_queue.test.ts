@@ -51,6 +51,7 @@ describe('a queue whose declaration was interrupted', () => {
   ])('is kept if %s', async (_, arrange) => {
     arrange()
     expect(await isRemovedAfter('create')).toBe(false)
+    expect(broker.requests).toContain('GET /queues/orders')
   })
 
   it('counts as working if it refuses the probe', async () => {
@@ -82,5 +83,6 @@ describe('a queue whose deletion was interrupted', () => {
       return new Promise(() => {})
     }
     expect(await isRemovedAfter('delete')).toBe(false)
+    expect(broker.writes).toContain('POST /queues/orders/get')
   })
 })

@@ -169,8 +169,12 @@ describe('a temporary policy', () => {
 
   it('stays while its shovel exists', async () => {
     broker.shovels.set('mover', {})
-    await restoreDeliveryLimit(connectToMock(), {...queue, ...(await plan())}, 'mover')
+    const source = {...queue, ...(await plan())}
+    await restoreDeliveryLimit(connectToMock(), source, 'mover')
     expect(broker.writes).toEqual([])
+    broker.shovels.clear()
+    await restoreDeliveryLimit(connectToMock(), source, 'mover')
+    expect(broker.writes).toEqual([`DELETE /policies/${source.temporaryPolicy?.name}`])
   })
 
   it('stays until the queue has requeued the messages of its shovel', async () => {
