@@ -9,7 +9,7 @@ import {afterAll, beforeAll, expect, it} from 'vitest'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.ts'
 import {sendRequest} from '../helpers/live/requests.ts'
 import {broker} from '../helpers/live/shared_broker.ts'
-import {pages, parseCodeBlocks} from '../helpers/pages.ts'
+import {parseCodeBlocks, readSection} from '../helpers/pages.ts'
 import {root} from '../helpers/paths.ts'
 import {Wine} from '../helpers/wine.ts'
 
@@ -17,9 +17,9 @@ const vhost = 'windows'
 const user = 'windows-app'
 const buildTimeoutMs = 600_000
 const prefix = mkdtempSync(join(tmpdir(), 'rmqctl-wine-'))
-const [examples = '', recipe = ''] = parseCodeBlocks(pages['docs/guides/windows-and-macos.md'] ?? '').map(
-  ({text}) => text,
-)
+const [examples = '', recipe = ''] = parseCodeBlocks(
+  readSection('docs/guides/replacing-the-tools.md', 'Windows and PowerShell'),
+).map(({text}) => text)
 let wine: Wine
 let checkout: string
 
