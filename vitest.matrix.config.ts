@@ -5,7 +5,7 @@ import {defineConfig} from 'vitest/config'
 import {type State, states} from './test/compatibility/states.ts'
 
 import {findChosenInstallation} from './test/helpers/broker/locate.ts'
-import {type BrokerVersion, matrixVersions} from './test/helpers/broker/versions.ts'
+import {type BrokerVersion, installableVersions, matrixVersions} from './test/helpers/broker/versions.ts'
 import {globalSetup, onBroker, reporters, withoutBroker} from './vitest.config.ts'
 
 /** The suites, with the versions that each runs on. */
@@ -79,6 +79,9 @@ const stateProject = (state: State) => ({
   },
 })
 
+/** A version that `npm run test:setup` cannot install is tested only through `RMQCTL_TEST_RABBITMQ`. */
+const availableStates = states.filter(({version}) => [...installableVersions, ...extraVersions].includes(version))
+
 /** The tests that need real processes but no broker, and are too slow for `npm test`. */
 const processesProject = {test: {...withoutBroker, name: 'processes', include: ['test/processes/**/*.test.ts']}}
 
@@ -90,6 +93,6 @@ export default defineConfig({
     reporters: [...reporters, './test/helpers/results_reporter.ts'],
     silent: 'passed-only',
     globalSetup,
-    projects: [...suiteProjects, ...states.map(stateProject), processesProject],
+    projects: [...suiteProjects, ...availableStates.map(stateProject), processesProject],
   },
 })
