@@ -1,6 +1,6 @@
 /**
  * Where the management API gets each value, and how old it can be. The client chooses its requests from this table, and
- * A table in docs/reference/compatibility.md is generated from it.
+ * a table in docs/reference/compatibility.md is generated from it.
  *
  * @see https://www.rabbitmq.com/docs/management#statistics-interval
  */
@@ -17,19 +17,11 @@ export const collectionDelayMs = 5500
 /** How long a change can take to appear in the statistics, with the default settings. */
 export const statisticsDelayMs = emissionIntervalMs + collectionDelayMs
 
-/** The maximum ages are those under the default settings. */
-export const dataSources = {
-  metadata: {description: 'metadata store', maxAgeMs: 0},
-  queue: {description: 'queue process', maxAgeMs: 0},
-  node: {description: 'node', maxAgeMs: 0},
-  tracking: {description: 'connection tracking', maxAgeMs: 0},
-  healthCheck: {description: 'health check', maxAgeMs: 0},
-  /** Values that are absent until an object first emits statistics. They never change, so are never stale. */
-  firstStatistics: {description: 'first statistics', maxAgeMs: 0},
-  statistics: {description: 'statistics', maxAgeMs: statisticsDelayMs},
-} as const
-
-export type DataSource = keyof typeof dataSources
+/**
+ * The metadata store, the process of a queue, the node, connection tracking and health checks are current. So are
+ * `firstStatistics`, which are absent until an object first emits statistics, and never change. `statistics` lag.
+ */
+export type DataSource = 'metadata' | 'queue' | 'node' | 'tracking' | 'healthCheck' | 'firstStatistics' | 'statistics'
 
 interface ResourceSources {
   /** Matches the paths that return the resource, relative to `/api`. */

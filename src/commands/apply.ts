@@ -27,7 +27,7 @@ export default class Apply extends MultiStepCommand<typeof Apply> {
   ]
   static override section = 'Definitions'
   static override access =
-    'the administrator tag for users, permissions and limits; access to the virtual host for everything else; the policymaker and monitoring tags and the rabbitmq_shovel plugin to replace queues'
+    'the administrator tag for users, permissions and limits; access to the virtual host for everything else; to replace queues, the rabbitmq_shovel plugin and the administrator tag or, without --disconnect and before RabbitMQ 4.3.8 and 4.4.1, the policymaker and monitoring tags'
   static override args = {
     file: Args.string({multiple: true, description: `${definitionFileArgs.file.description}; optional with --abort`}),
   }

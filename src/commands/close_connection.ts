@@ -30,7 +30,7 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
   static override section = 'Operations'
   static override guides = ['connections']
   static override limitation =
-    'process IDs from rabbitmqctl are not accepted; use the pid or the name that rmqctl list_connections prints'
+    'process IDs from rabbitmqctl are not accepted; use the pid or the name that rmqctl list_connections prints. --match finds clients of any protocol, also by address or client-provided name; --where alone selects only AMQP clients'
   static override access = "the management tag; the administrator tag to close other users' connections"
   static override verifyWith = 'list_connections'
   static override args = {

@@ -5,7 +5,7 @@ import {getHelpPages} from '../cli/help/index.ts'
 import {printPaged} from '../cli/help/pager.ts'
 import {formatPage} from '../cli/help/rmqctl_pages.ts'
 import {findPluginCommand, isPluginTopic, printPluginHelp} from '../cli/oclif/plugins.ts'
-import {listDocPages, searchDocPages} from '../cli/parser/doc_pages.ts'
+import {listDocPages, listPageNames, searchDocPages} from '../cli/parser/doc_pages.ts'
 import {listCommands, lookUpCommand} from '../cli/parser/manifest.ts'
 import {describeUnknownCommand, suggestOptionsPage} from '../cli/parser/usage_errors.ts'
 import {ToolError, UsageError} from '../lib/errors.ts'
@@ -21,10 +21,17 @@ export default class Help extends BaseCommand<typeof Help> {
   static override flags = {'list-commands': Flags.boolean({summary: 'Print only the list of commands'})}
   static override effect = 'read' as const
 
+  /** The arguments, joined if they are the words of a page's name, as in `help exit codes`. */
+  get #words(): string[] {
+    const words = this.args.command ?? []
+    const name = words.join('-')
+    const mayBePage = words.length > 1 && !this.invocation.tool.isCompatibilityMode
+    return mayBePage && listPageNames(this.invocation).includes(name) ? [name] : words
+  }
+
   get #lookup() {
     const {manifest, tool, topic} = this.invocation
-    const args = this.args.command ?? []
-    return lookUpCommand(manifest, topic === tool.topic ? tool : {...tool, topic, subtopics: []}, args)
+    return lookUpCommand(manifest, topic === tool.topic ? tool : {...tool, topic, subtopics: []}, this.#words)
   }
 
   get #pluginCommand() {

@@ -149,7 +149,7 @@ describe('help', () => {
 })
 
 describe('the guides and the reference in help', () => {
-  it.each(['guides', 'reference'])('are listed for each file in docs/%s', async (section) => {
+  it.each(['guides', 'reference', 'internals'])('are listed for each file in docs/%s', async (section) => {
     const {stdout} = await run('help', section)
     for (const file of readdirSync(new URL(`../../docs/${section}`, import.meta.url)))
       expect(stdout).toMatch(new RegExp(`^  (${section}/)?${file.replace('.md', '')}  +\\w`, 'm'))
@@ -163,6 +163,8 @@ describe('the guides and the reference in help', () => {
     ['exit-codes', 'Exit codes'],
     ['reference/definitions', 'Definitions files'],
     ['tls', 'TLS'],
+    ['glossary', 'Glossary'],
+    ['tutorial', 'Getting started'],
   ])('include %s, but not in compatibility mode', async (name, title) => {
     expect((await run('help', name)).stdout.split('\n')[0]).toBe(title)
     expect(await runAs('rabbitmqctl', {}, 'help', name)).toMatchObject({exitCode: 64, stdout: ''})
@@ -205,6 +207,11 @@ describe('the guides and the reference in help', () => {
     const names = new Set(texts.flatMap((text) => text.match(/(?<=rmqctl help )[a-z][\w/-]+(?=['"`\n])/g) ?? []))
     expect(names).toContain('replacements')
     for (const name of names) expect(await run('help', name), name).toMatchObject({exitCode: 0})
+  })
+
+  it('are found by the words of their name', async () => {
+    expect(await run('help', 'exit', 'codes')).toEqual(await run('help', 'exit-codes'))
+    expect(await run('help', 'exit', 'colds')).toMatchObject({exitCode: 64})
   })
 
   it('are completed', async () => {

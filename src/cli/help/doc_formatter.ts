@@ -24,7 +24,7 @@ const toAnchor = (heading: string) =>
     .replaceAll(/^#+ |[^\w -]/g, '')
     .replaceAll(' ', '-')
 
-/** Formats one page of the guides or the reference. Widths are in columns. @see https://marked.js.org/using_pro#lexer */
+/** Formats one page of the manual. Widths are in columns. @see https://marked.js.org/using_pro#lexer */
 export class DocFormatter {
   readonly #page: DocPage
   readonly #pages: readonly DocPage[]

@@ -75,7 +75,7 @@ export const rmqctlPages: HelpPages = {
       entry.supportsNagios &&
         'With --formatter nagios it prints one line, and exits with 0 (OK), 1 (WARNING), 2 (CRITICAL) or, after any error, 3 (UNKNOWN).',
       entry.viaReason &&
-        `The management API cannot do this: ${entry.viaReason}. Use --via to run ${getToolName(topic)} on the node.`,
+        `The management API cannot do this: ${entry.viaReason}. Use --via to run ${getToolName(topic)} on the node: see 'rmqctl help node-commands'.`,
       entry.limitation && `HTTP API limitations: ${entry.limitation}.`,
       entry.access && (entry.access === 'no broker' ? 'Does not contact a broker.' : `Requires ${entry.access}.`),
     ]

@@ -6,7 +6,7 @@ import {helpPages} from './help_groups.ts'
 import type {Invocation} from './invocation.ts'
 
 /** The directories of `docs` whose files are help pages. `rmqctl help SECTION` lists the pages in one directory. */
-export const docSections: readonly string[] = ['guides', 'reference']
+export const docSections: readonly string[] = ['guides', 'reference', 'internals']
 
 /** A Markdown file, or a section of one. The comment `<!-- help: NAME … -->` below its heading gives either more names. */
 export interface DocPage {
@@ -25,7 +25,7 @@ export interface DocPage {
 
 type Program = Pick<Invocation, 'manifest' | 'tool'>
 
-/** Lists the guides, then the reference pages, once for each name; none if `docs` was removed, as in some images. */
+/** Lists the pages in the order of `docSections`, once for each name; none if `docs` was removed, as in some images. */
 export function listDocPages({manifest, tool}: Program): DocPage[] {
   const takenNames = new Set([...manifest.commands.keys(), ...tool.subtopics, ...helpPages, ...docSections])
   const docs = join(manifest.config.root, 'docs')

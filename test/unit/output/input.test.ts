@@ -60,8 +60,7 @@ describe('text input', () => {
     const reads =
       /import [^;]*?\b(readFile|readFileSync|readSync|createReadStream)\b[^']*'node:fs|\.(readFile|readLines|createReadStream|setEncoding)\(|'node:(stream\/consumers|readline)|TextDecoder|of (process\.stdin|stdin\(\))|stdin(\(\))?\.(on|once|read|pipe)\(/
     expect(findSources(reads)).toEqual([
-      'cli/help/doc_formatter.ts', // rmqctl's own documentation
-      'cli/parser/doc_pages.ts', // the same
+      'cli/parser/doc_pages.ts', // rmqctl's own documentation
       'cli/via/local_tools.ts', // wrapper scripts in PATH
       'config/tunnels/program.ts', // the output of ssh and kubectl
       'lib/file_owners.ts', // /etc/passwd and /etc/group
