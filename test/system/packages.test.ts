@@ -72,7 +72,7 @@ class Debian {
  * @param rabbitmqctl runs the commands that rabbitmqctl has
  */
 async function runMainJob(runScript: (script: string) => Promise<string>, rmqctl: string, rabbitmqctl = rmqctl) {
-  expect(await runScript(`${rmqctl} help exit-codes`)).toMatch(/^Exit codes\n=/)
+  expect(await runScript(`${rmqctl} help exit-codes`)).toMatch(/^Exit codes\n-/)
   const name = `package-${randomUUID()}`
   onTestFinished(async () => {
     for (const kind of ['vhosts', 'users']) await callApi(broker, 'DELETE', `/${kind}/${name}`)

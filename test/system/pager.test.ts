@@ -20,7 +20,7 @@ describe('a help page in less', () => {
   }
 
   it('starts at its title, and restores the terminal when the user quits early', async () => {
-    expect(await openPage()).toMatch(/^.*Kubernetes.*\n=+\n/)
+    expect(await openPage()).toMatch(/^.*Kubernetes.*\n-+\n/)
     await terminal.press('q')
     expect(await terminal.waitFor(/restored/)).toMatch(/restored 0$/)
   })
