@@ -124,7 +124,7 @@ The RabbitMQ versions, features and broker configurations that rmqctl supports.
 
 The tests run the commands on ${testedVersions.join(', ')}. The series 3.7 and 3.11 are untested.
 4.4.2 was built from RabbitMQ's source, on Erlang 29, because neither Debian nor conda-forge has it. It runs the integration, parity
-and safety suites, but not the [configurations](#configurations) below. Changes in 4.3.7 to 4.4.1 were dated from the source.
+and safety suites, but not the [configurations](#configurations) below. For 4.3.7 to 4.4.1, this page relies on RabbitMQ's source.
 
 ## Features
 
