@@ -78,9 +78,11 @@ describe('rolling_restart refuses', () => {
     await fixture.declareQueue(mq1, 'orders', 'classic')
     deleteAfterTest('orders')
     await fillQueue(mq1, '/', 'orders', 10)
-    await runUntil(mq1, ['convert_queues', 'orders'], /^DELETE \/api\/queues\/%2F\/orders/, (kill) => kill())
+    // These tests publish to the default exchange as rmqctl's own user, whom a conversion cannot block.
+    const convert = ['convert_queues', 'orders', '--allow-data-loss']
+    await runUntil(mq1, convert, /^DELETE \/api\/queues\/%2F\/orders/, (kill) => kill())
     await fixture.expectRefusal(/orders.* is unfinished/)
-    expect(await runRmqctl(mq1, ['convert_queues', 'orders'], asRmqctl)).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(mq1, convert, asRmqctl)).toMatchObject({exitCode: 0})
   })
 
   it.each([
