@@ -127,6 +127,12 @@ export const exceptions: readonly Exception[] = [
   },
   {
     commands: ['doctor -p shop'],
+    growth: 'cluster',
+    before: '3.13',
+    reason: 'it looks for leftover temporary users, and 3.10.8 cannot filter the list of users',
+  },
+  {
+    commands: ['doctor -p shop'],
     growth: 'vhost',
     reason: 'it checks all objects of the virtual host',
   },

@@ -273,6 +273,13 @@ export class HttpClient {
     return validateList(items, omitUnrequestedFields(shape, query), source)
   }
 
+  /** Like `list`, for a request with `page`. If the broker ignores that, as 3.10.8 does for users, one page has all items. */
+  async getPage<T>(path: string, query: Record<string, string>): Promise<{items: T[]; page_count: number}> {
+    const {value, source} = await this.#reader.getJson(path, query)
+    const page = Array.isArray(value) ? {items: value, page_count: 1} : value
+    return validateObject<{items: T[]; page_count: number}>(page, {items: 'list'}, source)
+  }
+
   /** Sends a GET request and returns the body. Throws a ToolError (69) if it is not `text/plain`. */
   async getText(path: string): Promise<string> {
     const request = {method: 'GET', path: `/api${path}`} as const

@@ -7,7 +7,6 @@ import {
   onStatus,
   ToolError,
   translateStatus,
-  UnexpectedResponse,
 } from '../../../lib/errors.ts'
 import {rejectionError, UserExists, UserNotFound} from '../../broker_errors.ts'
 import type {HttpClient} from '../../http/client.ts'
@@ -43,10 +42,8 @@ export async function list(client: HttpClient, fields: string[]): Promise<User[]
 /** Lists the user names that start with a prefix: `GET /api/users`, filtered by the broker if possible. */
 export async function listNamesByPrefix(client: HttpClient, prefix: string): Promise<string[]> {
   const query = {columns: 'name', name: prefix, page: '1', page_size: '500'}
-  const page = await client
-    .get<{items: User[]; page_count: number}>('/users', query, {items: 'list'})
-    .catch(ignoreError(UnexpectedResponse))
-  const listed = page && page.page_count <= 1 ? page.items : await list(client, ['name'])
+  const page = await client.getPage<User>('/users', query)
+  const listed = page.page_count <= 1 ? page.items : await list(client, ['name'])
   return listed.map(({name}) => name).filter((name) => name.startsWith(prefix))
 }
 
