@@ -1,4 +1,5 @@
 import type {ManifestEntry} from '../src/cli/parser/manifest_entry.ts'
+import {formatTable} from './markdown_table.ts'
 
 const tools = {
   '': 'rabbitmqctl',
@@ -14,11 +15,11 @@ const formatName = ({id}: ManifestEntry) => `\`${id.replace(':', ' ')}\``
 function formatSection(title: string, entries: ManifestEntry[]): string {
   const rows = entries
     .filter(({viaReason}) => !viaReason)
-    .map((entry) => `| ${formatName(entry)} | ${entry.summary.replaceAll('|', '\\|')} |`)
+    .map((entry) => [formatName(entry), entry.summary.replaceAll('|', '\\|')])
   const nodeCommands = entries.filter(({viaReason}) => viaReason).map(formatName)
   return [
     `## ${title}`,
-    ...(rows.length > 0 ? [['| Command | Description |', '| --- | --- |', ...rows].join('\n')] : []),
+    ...(rows.length > 0 ? [formatTable(['Command', 'Description'], rows)] : []),
     ...(nodeCommands.length > 0 ? [`These commands need \`--via\`: ${nodeCommands.join(', ')}.`] : []),
   ].join('\n\n')
 }

@@ -1,15 +1,13 @@
 import {type ResourceName, resources} from '../src/client/data_sources.ts'
 import {type Feature, features, testedVersions} from '../src/model/capabilities.ts'
 import {states} from '../test/compatibility/states.ts'
-
-const toTable = (headings: string[], rows: string[][]) =>
-  [headings, headings.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
+import {formatTable} from './markdown_table.ts'
 
 const formatVersions = ({since = [], before}: Feature) =>
   before ? `Before ${before}` : `From ${[since].flat().join(', ')}`
 
 const featureTable = () =>
-  toTable(
+  formatTable(
     ['Feature', 'Versions'],
     Object.values<Feature>(features).map((feature) => [feature.description, formatVersions(feature)]),
   )
@@ -66,7 +64,7 @@ const configurations: Record<string, {title: string; works: string; refused: str
 }
 
 const configurationTable = () =>
-  toTable(
+  formatTable(
     ['Configuration', 'Supported', 'Rejected with an error', 'Tested on'],
     Object.entries(configurations).map(([name, {title, works, refused}]) => {
       const versions = states.filter((state) => state.name === name).map(({version}) => version)
@@ -98,7 +96,7 @@ function describeLag(name: ResourceName): string {
 }
 
 const lagTable = () =>
-  toTable(
+  formatTable(
     ['Objects', 'Fields that lag'],
     Object.entries(resourceTitles).map(([name, title]) => [title, describeLag(name as ResourceName)]),
   )

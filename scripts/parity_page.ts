@@ -1,4 +1,5 @@
 import {matrixVersions, meetsMinVersion} from '../test/helpers/broker/versions.ts'
+import {formatTable} from './markdown_table.ts'
 import type {ProjectResult, TestResult} from './test_results.ts'
 
 /** An entry of `test/data/catalogue.json`. */
@@ -42,9 +43,6 @@ function summarize(results: TestResult[], isSelected: ArgvPredicate): Summary {
 
 const formatShare = ({compared, matching}: Summary) =>
   compared === 0 ? '' : `${matching} of ${compared} (${((100 * matching) / compared).toFixed(1)} %)`
-
-const formatTable = (header: string[], rows: string[][]) =>
-  [header, header.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
 
 const isRabbitmqadmin: ArgvPredicate = ([tool]) => tool === 'rabbitmqadmin'
 
