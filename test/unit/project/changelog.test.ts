@@ -3,9 +3,6 @@ import {commands as rabbitmqadminCommands} from '../../../src/cli/rabbitmqadmin/
 import {pages} from '../../helpers/pages.ts'
 import {manifest} from '../../helpers/sources.ts'
 
-/** Commands that no longer exist, but that the changelog still names. */
-const removedCommands: string[] = []
-
 const ids = Object.values(manifest.commands).flatMap(({id, aliases}) => [id, ...aliases])
 
 const knownCommands = new Set([
@@ -14,7 +11,6 @@ const knownCommands = new Set([
   // The topic stands for all its commands.
   'migrate',
   ...Object.keys(rabbitmqadminCommands).map((verb) => `rabbitmqadmin ${verb}`),
-  ...removedCommands,
 ])
 
 const generalSubjects = ['Any command', 'Any list']
