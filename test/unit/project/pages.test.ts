@@ -112,7 +112,7 @@ it('docs/reference/rabbitmqadmin.md has command lines of rmqctl that are complet
   // With no time for a request, a valid command line times out.
   for (const line of removals) expect(await run('--timeout=0', ...line.split(' '))).toMatchObject({exitCode: 75})
   const lines = all.filter((code) => !removals.includes(code))
-  expect(all.length).toBeGreaterThan(40)
+  expect(all.length).toBeGreaterThan(50)
   const file = join(mkdtempSync(join(tmpdir(), 'lines-')), 'lines.txt')
   writeFileSync(file, lines.join('\n'))
   expect(await run('--dry-run', 'batch', file)).toMatchObject({
